@@ -1,13 +1,13 @@
 // The public API of Troupe.
 /// <reference lib="es2024.promise" preserve="true" />
-export { defineActor } from './runtime/definition.ts'
-export { defineEntity } from './runtime/entity.ts'
-export type { Connection, ConnectionOptions, Disconnection } from './runtime/connections.ts'
-export type { EntitySelf, EntitySpec, Immutable } from './runtime/entity.ts'
-export { defineTypedActor } from './runtime/typed-actor.ts'
+export { defineActor } from './runtime/definitions/definition.ts'
+export { defineEntity } from './runtime/definitions/entity.ts'
+export type { Connection, ConnectionOptions, Disconnection } from './runtime/definitions/connections.ts'
+export type { EntitySelf, EntitySpec, Immutable } from './runtime/definitions/entity.ts'
+export { defineTypedActor } from './runtime/definitions/typed-actor.ts'
 export { Fault } from './runtime/faults/fault-class.ts'
-export { formatLevels, requireFormatLevel } from './runtime/format-level.ts'
-export { isOutage } from './runtime/messaging/outage.ts'
+export { formatLevels, requireFormatLevel } from './runtime/contracts/format-level.ts'
+export { isOutage } from './runtime/protocol/outage.ts'
 export { Node } from './node/node.ts'
 export { startNode } from './node/start-node.ts'
 export { defineSupervisor } from './supervisors/define-supervisor.ts'
@@ -46,7 +46,7 @@ export type {
   TellOptions,
   TimerOptions,
   Viewer,
-} from './runtime/actor.ts'
+} from './runtime/definitions/actor.ts'
 export type {
   LifecycleNotice,
   MembershipNotice,
@@ -56,12 +56,12 @@ export type {
   TaskDone,
   TaskFailed,
   TaskOptions,
-} from './runtime/handler-api.ts'
-export type { Metadata } from './runtime/messaging/call-message.ts'
-export type { HandlersOf, TypedSelf } from './runtime/typed-actor.ts'
+} from './runtime/definitions/handler-api.ts'
+export type { Metadata } from './runtime/protocol/call-message.ts'
+export type { HandlersOf, TypedSelf } from './runtime/definitions/typed-actor.ts'
 export type { CatchUp } from './runtime/contracts/commit.ts'
-export type { Account, Audit } from './runtime/diagnostics/accounting.ts'
-export type { Exit } from './runtime/lifecycle/exit.ts'
+export type { Account, Audit } from './runtime/cell/diagnostics/accounting.ts'
+export type { Exit } from './runtime/protocol/exit.ts'
 export type { FaultRecord } from './runtime/faults/fault-class.ts'
 export type { EntityOptions } from './node/hosting/entities/entity-options.ts'
 export type { LogLevel, LogRecord } from './node/platform/logging/log-record.ts'
@@ -73,7 +73,7 @@ export type { EventOptions, EventStream } from './node/features/projections/even
 export type { Projection, ProjectionStatus } from './node/features/projections/projection.ts'
 export type { ProjectionHandler, ProjectionSpec } from './node/features/projections/projection-spec.ts'
 export type { RecordedEvent } from './node/features/projections/recorded-event.ts'
-export type { Place } from './node/hosting/threads/placement/place.ts'
+export type { Place } from './node/hosting/thread-placement/place.ts'
 export type { SupervisorState, SupervisorTable } from './supervisors/define-supervisor.ts'
 export type {
   AutoShutdown,
@@ -85,7 +85,7 @@ export type {
   RestartType,
   Strategy,
   SupervisionSpec,
-} from './runtime/supervision.ts'
+} from './runtime/definitions/supervision.ts'
 export * from './node/apps/index.ts'
 export { startService } from './node/service/start-service.ts'
 export type { HttpOptions } from './node/server/http/http-options.ts'
@@ -115,13 +115,13 @@ export {
   emptyHistogram,
   latencyBoundsMs,
   latencyQuantile,
-} from './runtime/diagnostics/handler-latency.ts'
-export { isRegression } from './runtime/diagnostics/regression.ts'
+} from './runtime/cell/diagnostics/handler-latency.ts'
+export { isRegression } from './runtime/cell/diagnostics/regression.ts'
 export type { Guard } from './node/commands/admin/repair/guards.ts'
 export type { ThreadProfile } from './node/commands/admin/repair/profile.ts'
 export type { RunningMessage } from './node/commands/admin/repair/running-message.ts'
-export type { LatencyHistogram } from './runtime/diagnostics/handler-latency.ts'
-export type { Indexed } from './runtime/actor.ts'
+export type { LatencyHistogram } from './runtime/cell/diagnostics/handler-latency.ts'
+export type { Indexed } from './runtime/definitions/actor.ts'
 export type {
   Comparison,
   IndexFields,
@@ -135,5 +135,5 @@ export type {
 export { defineRead } from './node/apps/app-read.ts'
 export type { Sql } from './runtime/contracts/sql.ts'
 export type { ReadContext, ReadSpec } from './node/apps/app-read.ts'
-export type { Enlisted, Transact, TransactOptions } from './runtime/actor.ts'
+export type { Enlisted, Transact, TransactOptions } from './runtime/definitions/actor.ts'
 export type { AppMove } from './node/platform/modules/loadable-app.ts'

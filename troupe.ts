@@ -69,7 +69,7 @@ if ('bun' in process.versions || 'deno' in process.versions) {
   process.exitCode = 2
 } else {
   if (process.argv[2] === 'serve')
-    (await import('./node/platform/memory-defaults.ts')).restartWithMemoryDefaults()
+    (await import('./node/platform/memory/memory-defaults.ts')).restartWithMemoryDefaults()
   // Cache compiled modules to speed up the next start.
   module.enableCompileCache()
   const { hideSqliteWarning } = await import('./node/platform/sqlite-warning.ts')

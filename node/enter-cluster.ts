@@ -1,7 +1,7 @@
 // Joins a node to its cluster, importing the cluster code while another thread derives the trust folder's key.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { invariant } from '../runtime/invariant.ts'
+import { invariant } from '../runtime/base/invariant.ts'
 import { isStoreMember } from './cluster/trust/store-membership.ts'
 import { passphrasesFrom } from './cluster/trust/passphrase.ts'
 import { SystemDisk } from './platform/system/system-disk.ts'

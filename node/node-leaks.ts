@@ -1,8 +1,8 @@
 // Connects the recovery from leaks to a node's threads and heap monitor.
-import { memoryBudget } from './platform/memory-budget.ts'
+import { memoryBudget } from './platform/memory/memory-budget.ts'
 import { actorBytesOf } from './hosting/threads/actor-memory.ts'
-import { LeakRecovery } from './hosting/threads/recovery/leak-recovery.ts'
-import { replaceWorker } from './hosting/threads/recovery/worker-replacement.ts'
+import { LeakRecovery } from './hosting/thread-recovery/leak-recovery.ts'
+import { replaceWorker } from './hosting/thread-recovery/worker-replacement.ts'
 import type { Node } from './node.ts'
 import type { SystemClock } from './platform/system/system-clock.ts'
 import type { HeapMonitor } from './hosting/threads/heap-monitor.ts'

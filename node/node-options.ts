@@ -1,5 +1,5 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
-import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
+import type { ClusterPlace, SpawnOptions } from '../runtime/definitions/actor.ts'
 import type { IndexDatabase } from './features/queries/index.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
@@ -9,9 +9,9 @@ import type { Random } from '../runtime/contracts/random.ts'
 import type { Threads } from '../runtime/contracts/threads.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 import type { LossPolicy } from '../runtime/cluster/state/home.ts'
-import type { QuarantinePolicy } from './hosting/threads/placement/quarantine-policy.ts'
+import type { QuarantinePolicy } from './hosting/thread-placement/quarantine-policy.ts'
 import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
-import type { Place } from './hosting/threads/placement/place.ts'
+import type { Place } from './hosting/thread-placement/place.ts'
 import type { StoreOptions } from './store-options.ts'
 
 /** How to start a node. */

@@ -1,13 +1,13 @@
 // Starts a production node: validates options and opens the journal, definitions, threads and cluster.
-import { outsideOfActors } from '../runtime/context.ts'
-import { Fault } from '../runtime/fault.ts'
+import { outsideOfActors } from '../runtime/cell/context.ts'
+import { Fault } from '../runtime/faults/fault.ts'
 import { journalOfData } from './stores/backup/data-journal.ts'
 import { Node } from './node.ts'
 import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
-import { monitorMainHeap, systemHeapMonitor } from './hosting/threads/system-heap.ts'
-import { compiled } from '../runtime/definition.ts'
+import { monitorMainHeap, systemHeapMonitor } from './hosting/system-heap.ts'
+import { compiled } from '../runtime/definitions/definition.ts'
 import { ListedTypes } from './hosting/entities/listed-types.ts'
 import { loadedApps } from './apps/app.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
@@ -204,7 +204,7 @@ async function createNode(options: NodeOptions, contracts: NodeContracts): Promi
 
 /** Imports worker support lazily. */
 async function systemThreads(clock: Clock, monitor: HeapMonitor): Promise<Threads> {
-  const { SystemThreads } = await import('./hosting/threads/system-threads.ts')
+  const { SystemThreads } = await import('./hosting/system-threads.ts')
   return new SystemThreads({ clock, monitor })
 }
 

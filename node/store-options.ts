@@ -1,6 +1,6 @@
 // The `store` option of a node, and its validation.
 import { readFile } from 'node:fs/promises'
-import { Fault } from '../runtime/fault.ts'
+import { Fault } from '../runtime/faults/fault.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
 
 /** The shortest cluster secret, in characters. */

@@ -1,5 +1,5 @@
 // Exponential restart backoff with jitter.
-import type { Backoff } from '../runtime/supervision.ts'
+import type { Backoff } from '../runtime/definitions/supervision.ts'
 import { knownKeys, numberField, recordField, invalidField } from './spec-field.ts'
 import type { NumberRange } from './spec-field.ts'
 

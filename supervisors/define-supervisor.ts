@@ -1,15 +1,15 @@
 // Defines supervisors with a static list of children.
 import { inspect } from 'node:util'
-import { compiled, defineActor } from '../runtime/definition.ts'
-import { Fault } from '../runtime/fault.ts'
-import { checkName } from '../runtime/path.ts'
+import { compiled, defineActor } from '../runtime/definitions/definition.ts'
+import { Fault } from '../runtime/faults/fault.ts'
+import { checkName } from '../runtime/contracts/path.ts'
 import { recordField, invalidField } from './spec-field.ts'
 import { admitChild, childSpec, listedDefaults, supervisionSpec } from './supervision-spec.ts'
 import { localRef } from '../runtime/messaging/ref.ts'
-import { queued } from '../runtime/cell-flags.ts'
-import type { ClusterPlace, Definition, Self } from '../runtime/actor.ts'
-import type { ChildOptions, SupervisionSpec } from '../runtime/supervision.ts'
-import type { Cell } from '../runtime/cell.ts'
+import { queued } from '../runtime/cell/cell-flags.ts'
+import type { ClusterPlace, Definition, Self } from '../runtime/definitions/actor.ts'
+import type { ChildOptions, SupervisionSpec } from '../runtime/definitions/supervision.ts'
+import type { Cell } from '../runtime/cell/cell.ts'
 
 /** Maximum children in a static list. */
 export const listedChildrenMax = 10_000

@@ -1,6 +1,6 @@
 // Maps thrown values to supervision directives.
-import { Fault } from '../runtime/fault.ts'
-import type { Directive, DirectiveRule } from '../runtime/supervision.ts'
+import { Fault } from '../runtime/faults/fault.ts'
+import type { Directive, DirectiveRule } from '../runtime/definitions/supervision.ts'
 import { knownKeys, memberField, recordField, invalidField } from './spec-field.ts'
 
 /** Every directive, for validation and for the console's completion. */

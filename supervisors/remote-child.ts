@@ -3,20 +3,20 @@
 // A child that fails halts, keeps its mailbox and sends `failed` to the proxy. The proxy then fails under the parent's
 // strategy, budget and backoff, and its next incarnation orders `start`. When a sibling's failure restarts the proxy, it
 // orders `halt` first. If any step is lost, the child terminates instead, and the proxy spawns a new one.
-import { closed, detached, down, ended, halting, paused, unready } from '../runtime/cell-flags.ts'
-import { outsideOfActors } from '../runtime/context.ts'
-import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
+import { closed, detached, down, ended, halting, paused, unready } from '../runtime/cell/cell-flags.ts'
+import { outsideOfActors } from '../runtime/cell/context.ts'
+import { failedExit, STOPPED } from '../runtime/protocol/exit.ts'
 import { startIncarnation } from '../runtime/lifecycle/start.ts'
 import { awaitsRemoteParent, finish, halt } from '../runtime/lifecycle/termination.ts'
 import { refAt } from '../runtime/messaging/ref.ts'
 import { deliver } from '../runtime/messaging/router.ts'
-import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
-import type { Cell } from '../runtime/cell.ts'
+import { withoutMessageContext } from '../runtime/cell/hook.ts'
+import type { Cell } from '../runtime/cell/cell.ts'
 import type { ChildFailure, ChildOrder, OrderResult } from '../runtime/contracts/remote-spawner.ts'
-import type { FaultRecord } from '../runtime/fault.ts'
-import type { Exit } from '../runtime/lifecycle/exit.ts'
-import type { Envelope } from '../runtime/messaging/envelope.ts'
-import type { Directive } from '../runtime/supervision.ts'
+import type { FaultRecord } from '../runtime/faults/fault.ts'
+import type { Exit } from '../runtime/protocol/exit.ts'
+import type { Envelope } from '../runtime/protocol/envelope.ts'
+import type { Directive } from '../runtime/definitions/supervision.ts'
 
 /** The proxy may be waiting for a sibling's backoff, which by default lasts up to 36 s. */
 const reportTimeoutMs = 60_000

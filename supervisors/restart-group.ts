@@ -1,13 +1,13 @@
 // Restarts a group of siblings: halts them in reverse order, then starts them in order, one at a time.
 import { startIncarnation } from '../runtime/lifecycle/start.ts'
-import { down, ended, halting, stopOrdered } from '../runtime/cell-flags.ts'
-import { Deadline } from '../runtime/scheduling/timer-queue.ts'
+import { down, ended, halting, stopOrdered } from '../runtime/cell/cell-flags.ts'
+import { Deadline } from '../runtime/time/timer-queue.ts'
 import { finish, halt, cancelNextStart } from '../runtime/lifecycle/termination.ts'
-import { STOPPED } from '../runtime/lifecycle/exit.ts'
-import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
+import { STOPPED } from '../runtime/protocol/exit.ts'
+import { withoutMessageContext } from '../runtime/cell/hook.ts'
 import { queueBehindUnready } from '../runtime/lifecycle/start-order.ts'
-import type { Cell, StartCallback } from '../runtime/cell.ts'
-import type { Exit } from '../runtime/lifecycle/exit.ts'
+import type { Cell, StartCallback } from '../runtime/cell/cell.ts'
+import type { Exit } from '../runtime/protocol/exit.ts'
 
 /** An incarnation to halt, and the reason. */
 export interface Halting {

@@ -1,6 +1,6 @@
 // Decides which exits cause a restart.
-import type { Exit } from '../runtime/lifecycle/exit.ts'
-import type { RestartType } from '../runtime/supervision.ts'
+import type { Exit } from '../runtime/protocol/exit.ts'
+import type { RestartType } from '../runtime/definitions/supervision.ts'
 
 /** Every restart type, for validation and for the console's completion. */
 export const restartTypes: readonly RestartType[] = ['permanent', 'transient', 'temporary']

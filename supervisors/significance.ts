@@ -1,5 +1,5 @@
 // Automatic supervisor shutdown when significant children terminate.
-import type { AutoShutdown } from '../runtime/supervision.ts'
+import type { AutoShutdown } from '../runtime/definitions/supervision.ts'
 
 /** Every kind of automatic shutdown, for validation and for the console's completion. */
 export const autoShutdowns: readonly AutoShutdown[] = ['never', 'any-significant', 'all-significant']

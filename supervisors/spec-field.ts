@@ -1,8 +1,8 @@
 // Validators for the fields of a supervision spec.
 import { escapeText } from '../runtime/faults/escape.ts'
-import { Fault } from '../runtime/fault.ts'
+import { Fault } from '../runtime/faults/fault.ts'
 import { suggestName } from '../runtime/faults/suggest-name.ts'
-import { isRecord } from '../runtime/predicates.ts'
+import { isRecord } from '../runtime/base/predicates.ts'
 
 /** Characters of an invalid, possibly untrusted value shown in a fault. */
 const shownCharactersMax = 60

@@ -1,5 +1,5 @@
 // Restart strategies: selects the siblings that restart with a child.
-import type { RestartType, Strategy } from '../runtime/supervision.ts'
+import type { RestartType, Strategy } from '../runtime/definitions/supervision.ts'
 
 /** Every strategy, for validation and for the console's completion. */
 export const strategies: readonly Strategy[] = ['one-for-one', 'one-for-all', 'rest-for-one']

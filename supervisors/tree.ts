@@ -1,7 +1,7 @@
 // Implements a runtime's supervision, creating a supervisor per parent on demand.
-import { down, ended, halting, queued, unready } from '../runtime/cell-flags.ts'
+import { down, ended, halting, queued, unready } from '../runtime/cell/cell-flags.ts'
 import { awaitsRemoteParent, finish } from '../runtime/lifecycle/termination.ts'
-import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
+import { failedExit, STOPPED } from '../runtime/protocol/exit.ts'
 import { directiveFor } from './directive.ts'
 import { shouldRestart, Supervisor } from './supervisor.ts'
 import {
@@ -13,13 +13,13 @@ import {
 } from './supervision-spec.ts'
 import { haltAndReport, takeOrder } from './remote-child.ts'
 import { continueStarts } from '../runtime/lifecycle/start-order.ts'
-import type { Envelope } from '../runtime/messaging/envelope.ts'
+import type { Envelope } from '../runtime/protocol/envelope.ts'
 import type { CapturedChild, CapturedSupervisor } from './supervisor.ts'
-import type { Cell, Supervision } from '../runtime/cell.ts'
-import type { ActorDefinition } from '../runtime/definition.ts'
-import type { Exit } from '../runtime/lifecycle/exit.ts'
-import type { Fault } from '../runtime/fault.ts'
-import type { ChildSpec, Directive, RespawnOptions, SupervisionSpec } from '../runtime/supervision.ts'
+import type { Cell, Supervision } from '../runtime/cell/cell.ts'
+import type { ActorDefinition } from '../runtime/definitions/definition.ts'
+import type { Exit } from '../runtime/protocol/exit.ts'
+import type { Fault } from '../runtime/faults/fault.ts'
+import type { ChildSpec, Directive, RespawnOptions, SupervisionSpec } from '../runtime/definitions/supervision.ts'
 
 /** A definition's specs, checked once. */
 interface Specs {

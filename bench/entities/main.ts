@@ -6,7 +6,7 @@ import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { median } from '../quantile.ts'
 import { storedWork } from './stored-work.ts'
 import { releases } from './releases.ts'
-import { copyData } from '../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../runtime/base/copy-data.ts'
 import type { Definition, Ref } from '../../index.ts'
 import type { Workloads } from '../standalone.ts'
 

@@ -1,7 +1,7 @@
 // Measures how failover time depends on the number of durable entities, on three real nodes.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { inSyncMembers, shardKey } from '../../runtime/cluster/state/replica-set.ts'
-import { invariant } from '../../runtime/invariant.ts'
+import { inSyncMembers, shardKey } from '../../runtime/cluster/state/replicas/replica-set.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { list } from '../../scenarios/stories/restart/list.ts'
 import { LocalEnvironment } from '../../scenarios/stage/local-environment.ts'
 import type { Node } from '../../node/node.ts'

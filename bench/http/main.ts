@@ -3,7 +3,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
-import { HandlerLatencies } from '../../runtime/diagnostics/handler-latency.ts'
+import { HandlerLatencies } from '../../runtime/cell/diagnostics/handler-latency.ts'
 import type { Workloads } from '../standalone.ts'
 
 interface LoadResult {

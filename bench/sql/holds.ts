@@ -1,7 +1,7 @@
 // What whole transactions cost: four loops of transfers among 40 accounts on three nodes, in simulated time.
 import { defineApp, defineEntity, defineRead } from 'troupe'
 import { decisionsOf } from '../../runtime/durable/transaction/decisions.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
+import { pause } from '../../runtime/time/pause.ts'
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
 import { quantile } from '../quantile.ts'
 import type { Report } from '../standalone.ts'

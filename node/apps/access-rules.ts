@@ -1,7 +1,7 @@
 // The rules in which an app says who may do what, and their translation into one form.
-import { decodeKey } from '../../runtime/entity-key.ts'
+import { decodeKey } from '../../runtime/contracts/entity-key.ts'
 import { appInvalid } from '../platform/modules/loadable-app.ts'
-import type { Self } from '../../runtime/actor.ts'
+import type { Self } from '../../runtime/definitions/actor.ts'
 import type { Where } from '../../runtime/contracts/query.ts'
 import type { Caller } from '../commands/framework/access.ts'
 import type { Role } from '../commands/framework/signature.ts'

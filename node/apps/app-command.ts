@@ -1,6 +1,6 @@
 // The public form of `defineCommand`, which infers a command's input from its parameters and gives it its app.
 import { defineCommand as define } from '../commands/framework/define.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { Command, Declaration } from '../commands/framework/define.ts'
 import type { HttpBinding, Risk, Role } from '../commands/framework/signature.ts'

@@ -1,5 +1,5 @@
 // Validates an app's configuration. An error names the key and where it was set.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { familyModule } from '../platform/modules/families.ts'
 import { fromText, issuePath, validateInput } from '../commands/framework/validate-input.ts'

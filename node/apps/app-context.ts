@@ -1,6 +1,6 @@
 // What an app's hooks, routes and commands receive on the main thread.
 import type { AppClock } from '../platform/app-clock.ts'
-import type { Log, Ref, RefOf } from '../../runtime/actor.ts'
+import type { Log, Ref, RefOf } from '../../runtime/definitions/actor.ts'
 import type { AppNode } from './app-node.ts'
 import type { AccessRequest, AuditEntry, Caller, Roles } from '../commands/framework/access.ts'
 import type { AppSettings } from '../hosting/threads/app-settings.ts'

@@ -1,10 +1,10 @@
 // Implements `app.ref`. An ask to a path that no app declares and no actor has is not worth a retry.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { LocalRef, refAt } from '../../runtime/messaging/ref.ts'
 import { retryOn } from '../../runtime/messaging/retry.ts'
 import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { loadedApps } from './app.ts'
-import type { AskOptions } from '../../runtime/actor.ts'
+import type { AskOptions } from '../../runtime/definitions/actor.ts'
 import type { AppNode } from './app-node.ts'
 
 export function appRef(node: AppNode, path: string): LocalRef {

@@ -1,8 +1,8 @@
 // Declares an app's WebSocket endpoints, and matches their paths.
-import { compiled } from '../../runtime/definition.ts'
+import { compiled } from '../../runtime/definitions/definition.ts'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { WebSocket } from 'ws'
-import type { Definition } from '../../runtime/actor.ts'
+import type { Definition } from '../../runtime/definitions/actor.ts'
 import type { Caller } from '../commands/framework/access.ts'
 import type { Role } from '../commands/framework/signature.ts'
 import type { AppContext } from './app-context.ts'

@@ -1,9 +1,9 @@
 // Counts the outcome of each call of an app's command.
 import { hideIfNested } from '../../runtime/faults/nested-faults.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { classifyAppFault } from '../../runtime/faults/look-alikes.ts'
-import type { Host } from '../../runtime/cell.ts'
-import type { Operation } from '../../runtime/diagnostics/operations.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { classifyAppFault } from '../../runtime/handlers/look-alikes.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
+import type { Operation } from '../../runtime/cell/diagnostics/operations.ts'
 import type { AppCommand, AppCommandContext } from './app-command.ts'
 
 export async function runCounted(

@@ -1,7 +1,7 @@
 // Finds misspelt messages and roles in an app's rules and commands, which would otherwise only deny requests.
-import { compiled } from '../../runtime/definition.ts'
+import { compiled } from '../../runtime/definitions/definition.ts'
 import { suggestName } from '../../runtime/faults/suggest-name.ts'
-import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import type { Rule } from './access-rules.ts'
 import type { App } from './app.ts'
 

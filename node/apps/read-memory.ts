@@ -3,10 +3,10 @@
 // The size of a state is known only once it has been loaded. So a node loads only a few states of unknown size at a
 // time, and the reads that wait take turns. A read that finds large states loads fewer still, because a burst of them
 // from other nodes would delay the renewal of leases.
-import { Fault } from '../../runtime/fault.ts'
-import { isPlainObject } from '../../runtime/predicates.ts'
-import { memoryBudget, memoryRefusal } from '../platform/memory-budget.ts'
-import { estimateBytes } from '../../runtime/diagnostics/state-size.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { isPlainObject } from '../../runtime/base/predicates.ts'
+import { memoryBudget, memoryRefusal } from '../platform/memory/memory-budget.ts'
+import { estimateBytes } from '../../runtime/messaging/state-size.ts'
 import { originalOf } from '../features/live-views/lazy-copy.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 

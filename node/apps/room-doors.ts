@@ -1,6 +1,6 @@
 // Tells what guards the way into a room: its `connected` handler, or its endpoint's `authenticate`.
-import { admitAll } from '../../runtime/connections.ts'
-import type { ActorDefinition } from '../../runtime/definition.ts'
+import { admitAll } from '../../runtime/definitions/connections.ts'
+import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import type { App } from './app.ts'
 
 export function admitsByHandler(definition: ActorDefinition | undefined): boolean {

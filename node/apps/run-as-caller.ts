@@ -1,8 +1,8 @@
 // Makes the messages that an app's command sends carry the command's caller and its request's trace.
-import { contextErrand, withErrand } from '../../runtime/context.ts'
+import { contextErrand, withErrand } from '../../runtime/cell/context.ts'
 import { derivedKeys } from '../../runtime/durable/keys/derived-keys.ts'
 import { system } from '../commands/framework/access.ts'
-import type { Errand } from '../../runtime/context.ts'
+import type { Errand } from '../../runtime/cell/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
 
 export async function runAsCaller(

@@ -1,7 +1,7 @@
-// Marks what an open operation's access rule sends to that operation's own entity. `runtime/work/access-check.ts` says why.
+// Marks what an open operation's access rule sends to that operation's own entity. `runtime/handlers/access-check.ts` says why.
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
-import type { AccessCheckHeader } from '../../runtime/messaging/call-message.ts'
+import type { AccessCheckHeader } from '../../runtime/protocol/call-message.ts'
 
 /** Returns the ref that the rule gets instead. */
 export type MarkRef = <R extends object>(ref: R) => R

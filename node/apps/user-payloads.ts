@@ -1,9 +1,9 @@
 // A user's payload reaches an app only through a schema. This refuses the others, and finds the rules that would need one.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
 import { bodyOfWorkflow } from '../features/workflows/workflow.ts'
-import type { ActorDefinition, Handler } from '../../runtime/definition.ts'
-import type { Message } from '../../runtime/messaging/call-message.ts'
+import type { ActorDefinition, Handler } from '../../runtime/definitions/definition.ts'
+import type { Message } from '../../runtime/protocol/call-message.ts'
 
 /** The payloads of a run's messages that its own code checks, and that never reach the app's. */
 const harmlessForRuns: Readonly<Record<string, (payload: unknown) => boolean>> = {

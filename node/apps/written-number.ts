@@ -1,5 +1,5 @@
 // A setting such as `1.10` or `0123`, which is a number or a text depending on the declaration that reads it.
-import { isRounded } from '../platform/exact-numbers.ts'
+import { isRounded } from '../platform/json/exact-numbers.ts'
 
 export class WrittenNumber {
   readonly text: string

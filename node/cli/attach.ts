@@ -1,5 +1,5 @@
 // `troupe attach`: opens the console on a running service.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { optional, text } from '../commands/framework/parameters.ts'
 import { program } from '../service/program.ts'
 import { helpPage } from '../commands/framework/format/help-page.ts'

@@ -1,6 +1,6 @@
 // `troupe check`: tries a release on stored data before it is deployed.
 import { join } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { loadedApps } from '../apps/app.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
 import { file, flag, option, repeated, text } from '../commands/framework/parameters.ts'

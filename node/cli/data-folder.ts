@@ -2,7 +2,7 @@
 // mistake, and only a change creates a folder.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { isReadOnly } from '../commands/framework/signature.ts'
 import { consoleCommands } from '../console/console-commands.ts'
 import { parseInvocation } from '../console/parser/invocation.ts'

@@ -1,7 +1,7 @@
 // `troupe dev`: runs a service and replaces it whenever one of the app's files changes.
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { faultText } from '../commands/framework/format/fault-text.ts'
 import { helpPage } from '../commands/framework/format/help-page.ts'
 import { Style } from '../commands/framework/format/style.ts'

@@ -1,6 +1,6 @@
 // CLI entry point: parses the arguments and runs a console session or a subcommand.
 import { existsSync, statSync } from 'node:fs'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { envelope, envelopeSchema } from '../commands/framework/format/envelope.ts'
 import { faultText } from '../commands/framework/format/fault-text.ts'
@@ -21,7 +21,7 @@ import type { ClusterOptions } from '../cluster/cluster-options.ts'
 import type { Node } from '../node.ts'
 import type { NodeContracts } from '../node-options.ts'
 import type { SystemClock } from '../platform/system/system-clock.ts'
-import type { SystemThreads } from '../hosting/threads/system-threads.ts'
+import type { SystemThreads } from '../hosting/system-threads.ts'
 
 /** Conventional exit codes for termination by a signal. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const
@@ -298,7 +298,7 @@ async function threadsOf(
   clock: SystemClock,
 ): Promise<{ readonly threads?: SystemThreads }> {
   if (input.threads === undefined || input.threads === '0') return {}
-  const { SystemThreads: Threads } = await import('../hosting/threads/system-threads.ts')
+  const { SystemThreads: Threads } = await import('../hosting/system-threads.ts')
   return { threads: new Threads({ clock }) }
 }
 

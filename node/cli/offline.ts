@@ -1,5 +1,5 @@
 // Runs a group of commands that need no node, such as `troupe journal ls ./data`.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { envelope } from '../commands/framework/format/envelope.ts'
 import { faultText } from '../commands/framework/format/fault-text.ts'
 import { commandLines, helpPage } from '../commands/framework/format/help-page.ts'

@@ -1,6 +1,6 @@
 // Runs console commands on a running service, for `troupe attach` and `--url`.
 import { resolve } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { consoleCommand } from '../console/console-commands.ts'
 import { connect } from '../client/connect.ts'
 import { runShell } from './shell.ts'

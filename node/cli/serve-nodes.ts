@@ -1,7 +1,7 @@
 // `troupe serve --nodes`: runs a service as a cluster of processes on this machine.
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { optionName } from '../commands/framework/usage.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { defaultDataFolder, settingTable } from '../service/settings.ts'

@@ -1,5 +1,5 @@
 // Separates the options that select a service from those of the command that they follow.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { matchCommand, matchSynonym } from '../commands/framework/names.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { program } from '../service/program.ts'

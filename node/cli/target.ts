@@ -1,5 +1,5 @@
 // Decides where a command line runs. It has no effects, and learns about its surroundings only through `Lookups`.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { firstWords, matchCommand, matchSynonym } from '../commands/framework/names.ts'
 import { programCommands } from '../service/program.ts'
 import { withTargetOptions } from './target-options.ts'

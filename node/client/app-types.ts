@@ -1,8 +1,8 @@
 // Derives a client's types from an app: its entity types with their messages, views, events and indexes, and its commands.
 import type { Client, CommandOptions, RemoteEntity, RequestOptions } from './client.ts'
-import type { Definition, DefinitionProtocol } from '../../runtime/actor.ts'
+import type { Definition, DefinitionProtocol } from '../../runtime/definitions/actor.ts'
 import type { FileContent, InputOf } from '../commands/framework/parameters.ts'
-import type { SchemasOf, Unwrapped } from '../../runtime/schema-fit.ts'
+import type { SchemasOf, Unwrapped } from '../../runtime/definitions/schema-fit.ts'
 import type { Live } from './live.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 

@@ -21,7 +21,7 @@ import {
   unreachable,
 } from './service-urls.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { TokenCallback } from './credentials.ts'
 import type { Carrier, OpenOperation, Receiver } from './operations/open-operation.ts'
 import type { SeatMove } from './operations/seat-move.ts'

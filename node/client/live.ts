@@ -2,7 +2,7 @@
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { sourceOf } from '../../runtime/faults/fault-source.ts'
 import { applyPatch, sharingDecoder } from './patch.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { watchWindow } from './protocol.ts'
 import { withResolvers } from './platform.ts'
 import type { JoinCode } from './operations/join-code.ts'

@@ -1,6 +1,6 @@
 // The receiver of a client's message.
-import { entityPath } from '../../runtime/entity-key.ts'
-import { isPath } from '../../runtime/path.ts'
+import { entityPath } from '../../runtime/contracts/entity-key.ts'
+import { isPath } from '../../runtime/contracts/path.ts'
 import type { MessageRequest } from './protocol.ts'
 
 /** The path that the server will use. It refuses an invalid one. */

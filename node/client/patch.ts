@@ -1,5 +1,5 @@
 // Applies the patches of a watched value. What a patch leaves alone keeps its identity, so that views can skip it.
-import { setOwn } from '../../runtime/own-property.ts'
+import { setOwn } from '../../runtime/base/own-property.ts'
 import type { Patch } from '../features/live-views/json-diff.ts'
 
 /** Does not change `json`. */

@@ -1,10 +1,10 @@
 // A client's presence at an entity. If the entity has `connections`, messages travel through it in both directions.
 import { hasTrait } from '../../runtime/faults/declaration.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Live } from './live.ts'
 import { presenceCharactersMax } from './protocol.ts'
-import type { AnyProtocol } from '../../runtime/actor.ts'
+import type { AnyProtocol } from '../../runtime/definitions/actor.ts'
 import type { JoinCode } from './operations/join-code.ts'
 import type { Connection } from './connection.ts'
 

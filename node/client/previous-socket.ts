@@ -2,7 +2,7 @@
 //
 // A message on the new socket could overtake one on this socket. So an actor's next messages wait until a reply shows
 // that the earlier ones have arrived. If that takes long, they use this socket too, because the reply may depend on them.
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ServiceSocket } from './service-socket.ts'
 import type { ServerFrame } from './protocol.ts'

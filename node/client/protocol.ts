@@ -1,6 +1,6 @@
 // The JSON frames of the WebSocket API. The version is part of its path.
-import type { AskOrder } from '../../runtime/messaging/call-message.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { AskOrder } from '../../runtime/protocol/call-message.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { Patch } from '../features/live-views/json-diff.ts'
 
 export const socketPath = '/api/v1/ws'

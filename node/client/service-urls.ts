@@ -1,5 +1,5 @@
 // Reads the URLs of a service, and describes the failure to reach it.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 
 export function connectionLost(url: string, reason: string): Fault {
   return new Fault('connection-lost', `The connection to ${url} was lost: ${reason}`, {

@@ -1,14 +1,14 @@
 // A client without a socket, with which server code reads and acts as its user.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { fromExactJson, toExactJson } from '../../transports/codec/exact-json.ts'
 import { encodePayload } from './client.ts'
 import { callerHeader, subjectOf } from './initial-value.ts'
 import { systemPlatform } from './platform.ts'
 import { connectionLost, serviceUrl } from './service-urls.ts'
-import { timeoutMsDefault, timeoutMsMax } from '../../runtime/messaging/ask-timeout.ts'
+import { timeoutMsDefault, timeoutMsMax } from '../../runtime/protocol/ask-timeout.ts'
 import { retryKeySuffix, retryOn } from '../../runtime/messaging/retry.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type {
   AppTypes,
   EntityName,

@@ -10,7 +10,7 @@ import type { ClusterChange, HomeCause } from '../../runtime/cluster/state/chang
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { StateReplica } from './consensus/state-replica.ts'
 import type { RouteInvalidation } from './roots/route-invalidation.ts'
-import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../runtime/cell/diagnostics/event-log.ts'
 import type { Home } from '../../runtime/cluster/state/home.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { Peers } from './peers/peers.ts'

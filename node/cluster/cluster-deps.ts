@@ -5,7 +5,7 @@ import type { Council, CouncilStorage } from '../../runtime/cluster/council/coun
 import type { Definitions } from '../platform/modules/definitions.ts'
 import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/contracts/transport.ts'
 import type { EntityManager } from '../hosting/entities/entity-manager.ts'
-import type { ThreadCoordinator } from '../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../hosting/thread-coordinator.ts'
 import type { SyncTimes } from '../journal/sync-timer.ts'
 import type { Impairment } from '../journal/write-health.ts'
 import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'

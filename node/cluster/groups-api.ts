@@ -2,12 +2,12 @@
 // An entity stops when its shard moves. Its entries stay too, and watching it again activates it at the new owner.
 import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
 import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
-import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import { pause } from '../../runtime/time/pause.ts'
+import type { Exit } from '../../runtime/protocol/exit.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
 import type { GroupListener } from '../../runtime/cluster/groups/group-index.ts'
-import type { Host } from '../../runtime/cell.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 

@@ -1,5 +1,5 @@
 // Runs admin commands for a remote caller and holds that caller's open streams.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { Feed } from './framework/dispatch/feed.ts'
 import { probes, streamProbes } from './probe-registry.ts'
 import { builtInCommands } from './built-in/registry.ts'

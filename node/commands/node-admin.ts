@@ -14,8 +14,8 @@ import type {
 import type { Guard } from './admin/repair/guards.ts'
 import type { ThreadProfile } from './admin/repair/profile.ts'
 import type { RunningMessage } from './admin/repair/running-message.ts'
-import type { ActorStatus } from '../../runtime/diagnostics/inspect.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { ActorStatus } from '../../runtime/cell/diagnostics/inspect.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { Moved } from './built-in/placement/move-result.ts'
 
 /** A path or a ref. */

@@ -1,6 +1,6 @@
 // Serves admin commands to other cluster members, with separate streams and limits per member.
 import { escapeText } from '../../runtime/faults/escape.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { gather } from './framework/dispatch/gather.ts'
 import { inputOf } from './framework/input.ts'
 import { nodeEvents } from './built-in/actors/inspect/event-streams.ts'

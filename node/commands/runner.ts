@@ -1,6 +1,6 @@
 // Runs commands for a caller: authorizes, validates, executes and audits. Every transport goes through it.
 import { digestOf } from '../../runtime/durable/keys/digest.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { commandNamed } from './framework/names.ts'
 import { system } from './framework/access.ts'
 import { validateInput } from './framework/validate-input.ts'

@@ -1,8 +1,8 @@
 // Computes per-actor rates between successive samples. Has no overhead when unused.
-import { mailboxAgeMs } from '../../runtime/diagnostics/mailbox-age.ts'
-import { describe } from '../../runtime/diagnostics/inspect.ts'
-import type { Cell } from '../../runtime/cell.ts'
-import type { ActorView } from '../../runtime/diagnostics/inspect.ts'
+import { mailboxAgeMs } from '../../runtime/cell/diagnostics/mailbox-age.ts'
+import { describe } from '../../runtime/cell/diagnostics/inspect.ts'
+import type { Cell } from '../../runtime/cell/cell.ts'
+import type { ActorView } from '../../runtime/cell/diagnostics/inspect.ts'
 
 /** Sort key, descending. */
 export type SampleOrder = 'mailbox' | 'rate' | 'restarts' | 'wait' | 'cpu'

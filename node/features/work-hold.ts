@@ -1,10 +1,10 @@
 // The main thread's part of a node that holds its stored work. `HeldWork` has the rules for actors.
 import { storedDeliveryState } from '../../runtime/durable/state/replay.ts'
 import { isSystemTimer } from '../../runtime/durable/timers/durable-timer.ts'
-import { isTransactionTimer } from '../../runtime/durable/transaction/protocol.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { HeldWork } from '../../runtime/held-work.ts'
-import type { Host } from '../../runtime/cell.ts'
+import { isTransactionTimer } from '../../runtime/protocol/transaction-messages.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { HeldWork } from '../../runtime/durable/held-work.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 import type { WakeTime } from '../../runtime/contracts/journal.ts'
 import type { DeliveryState } from '../../runtime/durable/delivery-state.ts'
 

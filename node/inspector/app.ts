@@ -1,7 +1,7 @@
 // The inspector as an app: its live feeds and its web pages.
 import * as param from '../commands/framework/param.ts'
 import { actorSortKeys } from '../commands/admin/statistics/statistics.ts'
-import { actorStatuses } from '../../runtime/diagnostics/inspect.ts'
+import { actorStatuses } from '../../runtime/cell/diagnostics/inspect.ts'
 import { actorWindow } from './actor-window.ts'
 import { defineApp } from '../apps/app.ts'
 import { defineCommand } from '../apps/app-command.ts'

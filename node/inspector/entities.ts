@@ -1,13 +1,13 @@
 // The reads behind the entity pages. None of them activates an entity.
-import { unwrapped } from '../../runtime/messaging/call-message.ts'
-import { entityPath } from '../../runtime/entity-key.ts'
+import { unwrapped } from '../../runtime/protocol/call-message.ts'
+import { entityPath } from '../../runtime/contracts/entity-key.ts'
 import { readStored } from '../commands/framework/dispatch/stored-entity.ts'
 import { convertSchema } from '../server/http/openapi/parts.ts'
 import { workflowTypes } from '../commands/built-in/workflows/run-filter.ts'
-import { plain } from '../platform/plain.ts'
+import { plain } from '../platform/json/plain.ts'
 import { hasEnded, memberOf } from '../features/rooms/members.ts'
 import type { Node } from '../node.ts'
-import type { Plain } from '../platform/plain.ts'
+import type { Plain } from '../platform/json/plain.ts'
 
 const pageRows = 50
 

@@ -1,7 +1,7 @@
 // Records an actor's next messages, and every message that they cause on any node.
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { nodeSpans } from '../commands/admin/tracing/spans.ts'
 import { queryNodes } from '../commands/admin/statistics/node-query.ts'
 import type { MessageSpan } from '../commands/admin/tracing/span-recorder.ts'

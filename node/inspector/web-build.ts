@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { glob, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 
 /** Pages may import any module of their family. */
 const sources = [

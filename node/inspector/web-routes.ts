@@ -1,7 +1,7 @@
 // Serves the built web UI, and the page modules of users' apps.
 import { join } from 'node:path'
 import { readdir, readFile } from 'node:fs/promises'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { memoryFile, sendFile } from '../server/front-end/static-files.ts'
 import { webFolder } from './web-build.ts'
 import type { FastifyInstance, FastifyReply } from 'fastify'

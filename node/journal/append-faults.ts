@@ -1,5 +1,5 @@
 // Faults for rejected appends and claims.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { recordBytesMax, recordTagsMax } from '../../runtime/contracts/journal.ts'
 import type { Append } from '../../runtime/contracts/journal.ts'
 

@@ -2,7 +2,7 @@
 import { parseCommit, patchFormat, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { recordBytesMax } from '../../runtime/contracts/journal.ts'
 import {
   findSharedObjects,

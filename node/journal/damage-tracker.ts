@@ -1,6 +1,6 @@
 // Tracks which actors may have lost records, and how much loss an operator has accepted.
 import { replaceDurably } from '../../runtime/contracts/disk-writes.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { checksumBytes, writeChecksum, verifyChecksum } from './index/checksum.ts'
 import { ignoreMissing, readBytes } from '../../runtime/contracts/disk-reads.ts'
 import type { Head } from './index/head.ts'

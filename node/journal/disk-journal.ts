@@ -1,8 +1,8 @@
 // The on-disk `Journal`: a segmented log and an index that can be rebuilt from it.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { CompactionScheduler } from './maintenance/compaction-scheduler.ts'
 import { JournalReader } from './journal-reader.ts'
-import { Mutex } from '../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../runtime/base/mutex.ts'
 import { Recovery } from './recovery.ts'
 import { StorageVerifier } from './maintenance/storage-verifier.ts'
 import { closed, fenced, describeRecord, tooLarge } from './append-faults.ts'

@@ -1,6 +1,6 @@
 // Appends a tombstone to the records of an actor and of everything below its path.
 import { endStream } from '../../runtime/durable/stream-writes.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { headsBelow } from './heads-below.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'

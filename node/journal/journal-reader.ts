@@ -14,7 +14,7 @@ import type {
   JournalRecord,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { IndexLock } from './index/index-lock.ts'
 import type { Head } from './index/head.ts'
 import type { LogReader, IndexRepair } from './maintenance/index-repair.ts'

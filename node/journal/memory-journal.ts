@@ -1,5 +1,5 @@
 // An in-memory journal for tests and nodes that need no persistence.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { MemoryRecords } from './memory-records.ts'
 import { RecentRecords } from './recent-records.ts'

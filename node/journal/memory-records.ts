@@ -1,8 +1,8 @@
 // One actor's records and claim in the in-memory journal.
-import { partitionPoint } from '../../runtime/binary-search.ts'
+import { partitionPoint } from '../../runtime/base/binary-search.ts'
 import { conflicting, fenced } from './append-faults.ts'
 import { snapshotsKeptMax } from './index/head.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Append, JournalHead, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 export class MemoryRecords {

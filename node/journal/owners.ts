@@ -1,8 +1,8 @@
 // Per-actor writer state: the claiming epoch, the last sequence number and unindexed records.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { conflicting, fenced } from './append-faults.ts'
 import { advance, newHead } from './index/head.ts'
-import type { Fault, FaultOutcome } from '../../runtime/fault.ts'
+import type { Fault, FaultOutcome } from '../../runtime/faults/fault.ts'
 import type { Append } from '../../runtime/contracts/journal.ts'
 import type { Head } from './index/head.ts'
 import type { TailRecord } from './tail.ts'

@@ -1,5 +1,5 @@
 // Tracks unacknowledged appends, so that each actor's complete in order and readers can wait for their outcome.
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 
 type Done = (fault: Fault | undefined) => void
 

@@ -1,8 +1,8 @@
 // The one walk over the entities that a journal stores. It activates nothing, and claims and writes no record.
 import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
-import { decodeKey } from '../../runtime/entity-key.ts'
+import { decodeKey } from '../../runtime/contracts/entity-key.ts'
 import type { Journal, JournalHead, WakeTime } from '../../runtime/contracts/journal.ts'
-import type { ActorDefinition } from '../../runtime/definition.ts'
+import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Replay, StoredActor } from '../../runtime/durable/state/replay.ts'
 

@@ -1,6 +1,6 @@
 // Tells whether a journal's disk accepts writes. After a failed append, it tests the disk until a write succeeds.
 import { createFile } from '../../runtime/contracts/disk-writes.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { SyncTimer } from './sync-timer.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'

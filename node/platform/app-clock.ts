@@ -1,7 +1,7 @@
 // The node's clock as apps use it, so that tests and the simulator can run an app in virtual time.
 import { addAbortListener } from 'node:events'
-import { Fault } from '../../runtime/fault.ts'
-import { timeoutOf } from '../../runtime/messaging/ask-timeout.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { timeoutOf } from '../../runtime/protocol/ask-timeout.ts'
 import { SystemClock } from './system/system-clock.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 

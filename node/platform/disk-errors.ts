@@ -7,7 +7,7 @@ import {
   lacksDescriptors,
 } from '../../runtime/contracts/disk-fault.ts'
 import type { DiskErrorKind } from '../../runtime/contracts/disk.ts'
-import type { Fault, FaultOutcome } from '../../runtime/fault.ts'
+import type { Fault, FaultOutcome } from '../../runtime/faults/fault.ts'
 
 /** Unlisted codes map to `other`. */
 const errorKinds: ReadonlyMap<string, DiskErrorKind> = new Map([

@@ -1,5 +1,5 @@
 // Refuses runtimes that imitate Node.js but lack the threads, module hooks and native modules that a node needs.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 
 /** @throws {Fault} `start-failed` */
 export function requireNodeJs(): void {

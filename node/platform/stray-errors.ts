@@ -1,8 +1,8 @@
 // Keeps the thread alive when an error that nothing catches belongs to one actor.
-import { Cell } from '../../runtime/cell.ts'
-import { contextMessage, contextOwner } from '../../runtime/context.ts'
+import { Cell } from '../../runtime/cell/cell.ts'
+import { contextMessage, contextOwner } from '../../runtime/cell/context.ts'
 import { ownerOf } from '../../runtime/lifecycle/actor-owner.ts'
-import type { Owner } from '../../runtime/context.ts'
+import type { Owner } from '../../runtime/cell/context.ts'
 
 const tolerated = new WeakMap<object, () => void>()
 

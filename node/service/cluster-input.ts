@@ -1,8 +1,8 @@
 // Builds and validates cluster options from the command line.
 import { basename, resolve } from 'node:path'
 import { escapeText } from '../../runtime/faults/escape.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { isPath } from '../../runtime/path.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { isPath } from '../../runtime/contracts/path.ts'
 import { optionName } from '../commands/framework/usage.ts'
 import { passphraseVariable } from '../cluster/trust/passphrase-variable.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'

@@ -1,7 +1,7 @@
 // Merges a configuration file, environment variables and flags, in rising priority, and records each key's source.
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { inputOf } from '../commands/framework/input.ts'
 import { optionName } from '../commands/framework/usage.ts'

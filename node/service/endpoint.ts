@@ -1,9 +1,9 @@
 // Finds the token for a running service, and reads its HTTP API.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { serviceUrl, unreachable } from '../client/service-urls.ts'
 import { runningService } from './service-file.ts'
 import { defaultDataFolder } from './settings.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { ProgramInput } from './program.ts'
 
 export interface Endpoint {

@@ -1,7 +1,7 @@
 // Reads the environment variables of a `.env` file.
 import { readFileSync, statSync } from 'node:fs'
 import { parseEnv } from 'node:util'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { decodeFile } from '../commands/framework/validate-input.ts'
 import type { Environment } from './settings.ts'

@@ -1,7 +1,7 @@
 // Tells a client which shards this node serves, so that it can send an entity's messages to their owner.
 import { defineCommand } from '../apps/app-command.ts'
 import { ownedShardsCommand } from '../client/shard-map.ts'
-import { writerOf } from '../../runtime/cluster/state/replica-set.ts'
+import { writerOf } from '../../runtime/cluster/state/replicas/replica-set.ts'
 import type { OwnedShards } from '../client/shard-map.ts'
 
 export const ownedShards = defineCommand({

@@ -1,6 +1,6 @@
 // Runs console lines and tab completion for a remote terminal, with the caller's own permissions.
 import { PassThrough } from 'node:stream'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { defineCommand } from '../apps/app-command.ts'
 import { commandsOf } from '../console/console-commands.ts'
 import * as param from '../commands/framework/param.ts'
@@ -11,7 +11,7 @@ import { Console } from '../console/shell/console.ts'
 import { help } from '../console/shell/help.ts'
 import { SystemDisk } from '../platform/system/system-disk.ts'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { AppCommand, AppCommandContext } from '../apps/app-command.ts'
 import type { Command } from '../commands/framework/define.ts'
 

@@ -1,5 +1,5 @@
 // The service's own commands and metrics, declared as an app like any other.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { defineCommand } from '../apps/app-command.ts'
 import { defineApp } from '../apps/app.ts'
 import { healthOf } from '../server/http/routes/health-routes.ts'

@@ -1,7 +1,7 @@
 // Waits for a running service to fail in a way that only a restart repairs, and stops it.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { healthReport } from '../server/http/routes/health-routes.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Service } from './service-options.ts'
 
 /** How long a failed service may take to stop before its process exits anyway. */

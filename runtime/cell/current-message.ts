@@ -1,8 +1,8 @@
 // Finds the message on whose behalf code runs, and checks whether that message may change its actor.
-import { contextMessage } from '../context.ts'
-import { Fault } from '../fault.ts'
-import type { Cell } from '../cell.ts'
-import type { Envelope } from '../messaging/envelope.ts'
+import { contextMessage } from './context.ts'
+import { Fault } from '../faults/fault.ts'
+import type { Cell } from './cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** The message on whose behalf the calling code runs. */
 export function currentMessage(cell: Cell): Envelope | undefined {

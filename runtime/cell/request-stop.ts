@@ -1,8 +1,8 @@
 // Asks an actor to stop. Its last turn does the rest.
-import { closed, down, ended } from '../cell-flags.ts'
-import { STOPPED } from '../lifecycle/exit.ts'
-import { afterActorCode } from '../lifecycle/hook.ts'
-import type { Cell } from '../cell.ts'
+import { closed, down, ended } from './cell-flags.ts'
+import { STOPPED } from '../protocol/exit.ts'
+import { afterActorCode } from './hook.ts'
+import type { Cell } from './cell.ts'
 
 /**
  * Closes the mailbox and stops once it is drained. The restart type then treats the exit as a stop, even if the

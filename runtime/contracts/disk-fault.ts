@@ -1,11 +1,11 @@
 // Builds and classifies disk faults.
 import { escapeText } from '../faults/escape.ts'
-import { Fault } from '../fault.ts'
+import { Fault } from '../faults/fault.ts'
 import { describeThrown } from '../faults/thrown.ts'
-import { invariant } from '../invariant.ts'
-import { isCount } from '../predicates.ts'
+import { invariant } from '../base/invariant.ts'
+import { isCount } from '../base/predicates.ts'
 import type { DiskErrorKind } from './disk.ts'
-import type { FaultOutcome } from '../fault.ts'
+import type { FaultOutcome } from '../faults/fault.ts'
 
 export interface DiskFaultOptions {
   /** Overrides the default text for the error kind. */

@@ -1,5 +1,5 @@
 // Writes whole buffers and files to a durable disk.
-import { invariant } from '../invariant.ts'
+import { invariant } from '../base/invariant.ts'
 import type { DiskFile, DurableDisk } from './disk.ts'
 
 /** Continues after short writes. */

@@ -1,5 +1,5 @@
 // Interface for durable storage of actor records; implemented in node/journal.
-import type { Fault } from '../fault.ts'
+import type { Fault } from '../faults/fault.ts'
 
 /** Maximum record body size, in bytes. A record or a snapshot is one atomic write. */
 export const recordBytesMax = 16_777_216

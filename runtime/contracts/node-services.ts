@@ -1,9 +1,9 @@
 // Interface through which handlers in any thread reach their node.
 import type { Clock } from './clock.ts'
 import type { HungItem, StoredAttempt, StuckFault, StuckReport } from './stuck.ts'
-import type { ActorDefinition } from '../definition.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 import type { IndexUpdate } from './query.ts'
-import type { LifecycleNotice, MoveDestination, Subscription } from '../handler-api.ts'
+import type { LifecycleNotice, MoveDestination, Subscription } from '../definitions/handler-api.ts'
 
 /** Between threads, a definition is replaced with its name. */
 export type NodeRequest =

@@ -1,5 +1,5 @@
 // Interface for random numbers, with a seeded implementation for reproducible runs.
-import { invariant } from '../invariant.ts'
+import { invariant } from '../base/invariant.ts'
 
 export interface Random {
   /** A number from 0 up to, not including, 1. */

@@ -1,5 +1,5 @@
 // A remote actor's path, with cached routing data.
-import type { Addressable } from '../messaging/envelope.ts'
+import type { Addressable } from '../protocol/envelope.ts'
 
 /** All fields except `path` belong to the `Remoting` implementation. */
 export class RemoteAddress implements Addressable {

@@ -1,8 +1,8 @@
 // Interface for spawning children on other nodes. Only clustered nodes have one.
-import type { FaultRecord } from '../fault.ts'
-import type { Exit } from '../lifecycle/exit.ts'
-import type { ClusterPlace } from '../actor.ts'
-import type { RespawnOptions, Directive, DirectiveRule } from '../supervision.ts'
+import type { FaultRecord } from '../faults/fault.ts'
+import type { Exit } from '../protocol/exit.ts'
+import type { ClusterPlace } from '../definitions/actor.ts'
+import type { RespawnOptions, Directive, DirectiveRule } from '../definitions/supervision.ts'
 
 /** Serializable description of a root owned by an actor on another node. */
 export interface RemoteChild {

@@ -1,6 +1,6 @@
 // Interface for reaching actors in other runtimes. A standalone runtime has none.
-import type { Envelope } from '../messaging/envelope.ts'
-import type { Exit } from '../lifecycle/exit.ts'
+import type { Envelope } from '../protocol/envelope.ts'
+import type { Exit } from '../protocol/exit.ts'
 import type { RemoteAddress } from './remote-address.ts'
 
 /** An actor, which can move, or a local callback. */

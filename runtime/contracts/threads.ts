@@ -1,6 +1,6 @@
 // Interface for worker threads. node/ has the real ones and the test kit simulates them on one thread.
-import type { Host } from '../cell.ts'
-import type { Fault } from '../fault.ts'
+import type { Host } from '../cell/cell.ts'
+import type { Fault } from '../faults/fault.ts'
 import type { Wire } from './wire.ts'
 
 /** Serializable startup options of a thread. */

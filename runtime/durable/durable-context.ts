@@ -1,14 +1,14 @@
 // The kernel's interface to an incarnation's persistence.
 import type { CarriedTransient, RoomContext } from './room-context.ts'
 import type { StuckItem, StuckRequest } from '../contracts/stuck.ts'
-import type { VolatileEffect } from './atomic/volatile-effect.ts'
+import type { VolatileEffect } from '../protocol/volatile-effect.ts'
 import type { Claim, Journal } from '../contracts/journal.ts'
 import type { Commit, CommitCodec, JournalEvent, SharedObjects } from '../contracts/commit.ts'
 import type { DeliveryState } from './delivery-state.ts'
-import type { Envelope, Origin, Outcome, Postponed } from '../messaging/envelope.ts'
+import type { Envelope, Origin, Outcome, Postponed } from '../protocol/envelope.ts'
 import type { Indexer } from '../contracts/query.ts'
-import type { Gate, OutputGate } from './output-gate.ts'
-import type { Fault } from '../fault.ts'
+import type { Gate, OutputGate } from '../messaging/output-gate.ts'
+import type { Fault } from '../faults/fault.ts'
 
 /** Minimum records since the last snapshot for passivation to write a new one. */
 export const snapshotOnSleepMin = 10

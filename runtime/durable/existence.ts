@@ -1,10 +1,10 @@
 // Decides whether an entity whose definition has `creates` exists, and whether it may be created again.
-import { Fault } from '../fault.ts'
-import { parseCall } from '../messaging/call-message.ts'
+import { Fault } from '../faults/fault.ts'
+import { parseCall } from '../protocol/call-message.ts'
 import { isSystemTimer } from './timers/durable-timer.ts'
-import type { Cell } from '../cell.ts'
-import type { Envelope } from '../messaging/envelope.ts'
-import type { ActorDefinition } from '../definition.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { Staged } from './durable-context.ts'
 

@@ -1,6 +1,6 @@
 // Staged changes commit when a handler or hook completes, so staging is allowed only inside one.
-import { Fault } from '../fault.ts'
-import type { Cell } from '../cell.ts'
+import { Fault } from '../faults/fault.ts'
+import type { Cell } from '../cell/cell.ts'
 
 export function isInHandler(cell: Cell): boolean {
   return cell.isBusy || cell.host.current?.to === cell || cell.host.hooks > 0

@@ -1,6 +1,6 @@
 // Checks whether persistence and reliable delivery allow passivation.
-import { committing } from '../cell-flags.ts'
-import type { Cell } from '../cell.ts'
+import { committing } from '../cell/cell-flags.ts'
+import type { Cell } from '../cell/cell.ts'
 
 /**
  * True if no write is in flight and all acknowledgements are sent and committed. Future durable timers do not

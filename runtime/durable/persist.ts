@@ -2,9 +2,9 @@
 import { readHistory } from './state/history.ts'
 import { checkPayload } from '../messaging/ref.ts'
 import { escapeText } from '../faults/escape.ts'
-import { Fault } from '../fault.ts'
+import { Fault } from '../faults/fault.ts'
 import { storedCopy } from './state/stored-copy.ts'
-import type { Cell } from '../cell.ts'
+import type { Cell } from '../cell/cell.ts'
 import type { DurableContext } from './durable-context.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
 

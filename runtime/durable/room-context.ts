@@ -1,9 +1,9 @@
 // The kernel's interface to an entity's connections and transient state, which node/features/rooms implements.
-import type { Fault } from '../fault.ts'
+import type { Fault } from '../faults/fault.ts'
 import type { SharedObjects } from '../contracts/commit.ts'
-import type { RoomSelf } from '../connections.ts'
-import type { Message } from '../messaging/call-message.ts'
-import type { Envelope } from '../messaging/envelope.ts'
+import type { RoomSelf } from '../definitions/connections.ts'
+import type { Message } from '../protocol/call-message.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 import type { DurableTimer } from './delivery-state.ts'
 
 /** Transient state on its way to another thread or node. */

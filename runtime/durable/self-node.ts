@@ -1,9 +1,9 @@
 // Implements `self.node`: transactions, and requests to the node's main thread.
-import { compiled } from '../definition.ts'
-import { callNode } from '../work/node-access.ts'
+import { compiled } from '../definitions/definition.ts'
+import { callNode } from '../handlers/node-calls.ts'
 import { transactOn } from './transaction/transact.ts'
-import type { NodeAccess, Ref } from '../actor.ts'
-import type { Host } from '../cell.ts'
+import type { NodeAccess, Ref } from '../definitions/actor.ts'
+import type { Host } from '../cell/cell.ts'
 import type { NodeRequest } from '../contracts/node-services.ts'
 
 const cache = new WeakMap<Host, NodeAccess>()

@@ -1,6 +1,6 @@
 // Dispatches system messages: reliable messages, idempotent asks, acknowledgements and reminders.
 import { participantOf } from './transaction/participant.ts'
-import { lockedName, lockName, stepName, transactionInvalid } from './transaction/protocol.ts'
+import { lockedName, lockName, stepName, transactionInvalid } from '../protocol/transaction-messages.ts'
 import { revert } from './state/revert.ts'
 import {
   ackName,
@@ -15,7 +15,7 @@ import {
   importName,
   releaseName,
   stuckName,
-} from './system-messages.ts'
+} from '../protocol/system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
 import { takeLetterRequest } from './reliable/letter-replay.ts'
@@ -27,9 +27,9 @@ import { entityUnknown } from './existence.ts'
 import { importState } from './state/import-state.ts'
 import type { Durable } from './durable.ts'
 import type { StuckRequest } from '../contracts/stuck.ts'
-import type { LockRequest } from './transaction/protocol.ts'
-import type { Cell } from '../cell.ts'
-import type { Envelope, Postponed } from '../messaging/envelope.ts'
+import type { LockRequest } from '../protocol/transaction-messages.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Envelope, Postponed } from '../protocol/envelope.ts'
 
 /** Returns the unwrapped user message, `taken` if it was handled here, or `dropped` for a dead letter. */
 export function dispatchSystemMessage(

@@ -1,5 +1,5 @@
 // What remains of a fault when it is sent or stored.
-import { Fault } from '../fault.ts'
+import { Fault } from './fault.ts'
 
 /** The copy lacks a subclass and its fields, also in its cause. It keeps the stacks, which show a developer the line. */
 export function copyFault(fault: Fault): Fault {

@@ -1,6 +1,6 @@
 // Sanitizes fault details into bounded plain data that is safe to print and serialize.
 import { escapeText } from './escape.ts'
-import { ownProperty } from '../own-property.ts'
+import { ownProperty } from '../base/own-property.ts'
 
 // Not imported, because faults are also used in browsers, which cannot detect a proxy.
 const types = 'process' in globalThis ? process.getBuiltinModule?.('node:util').types : undefined

@@ -1,15 +1,15 @@
 // Makes an actor the owner of the promises and callbacks that its code leaves behind.
-import { closed, down, detached, ended, starting } from '../cell-flags.ts'
-import { outOfContext } from '../context.ts'
-import { Fault } from '../fault.ts'
+import { closed, down, detached, ended, starting } from '../cell/cell-flags.ts'
+import { outOfContext } from '../cell/context.ts'
+import { Fault } from '../faults/fault.ts'
 import { publishIfBug, referenceNote } from '../faults/bug-reports.ts'
-import { failBeforeNextMessage } from '../work/tasks.ts'
+import { failBeforeNextMessage } from '../handlers/tasks.ts'
 import { failStart } from './start.ts'
 import { describeThrown } from '../faults/thrown.ts'
-import { Bug } from '../invariant.ts'
-import type { Cell } from '../cell.ts'
+import { Bug } from '../base/invariant.ts'
+import type { Cell } from '../cell/cell.ts'
 import type { Clock } from '../contracts/clock.ts'
-import type { Owner } from '../context.ts'
+import type { Owner } from '../cell/context.ts'
 
 /** An error that nothing catches is logged, and then supervised like a failed task if its incarnation still runs. */
 export function ownerOf(cell: Cell): Owner {

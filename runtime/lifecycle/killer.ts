@@ -1,5 +1,5 @@
 // Remembers which operator has killed an actor, until its supervisor reports the halt.
-import type { Cell } from '../cell.ts'
+import type { Cell } from '../cell/cell.ts'
 
 const killers = new WeakMap<Cell, string>()
 

@@ -1,6 +1,6 @@
 // Creates, registers and starts actors.
 import { startIncarnation } from './start.ts'
-import { Cell } from '../cell.ts'
+import { Cell } from '../cell/cell.ts'
 import {
   booting,
   closed,
@@ -13,23 +13,23 @@ import {
   remotelySupervised,
   settling,
   recovering,
-} from '../cell-flags.ts'
-import { outsideOfActors } from '../context.ts'
-import { compiled } from '../definition.ts'
+} from '../cell/cell-flags.ts'
+import { outsideOfActors } from '../cell/context.ts'
+import { compiled } from '../definitions/definition.ts'
 import { finish, halt } from './termination.ts'
-import { failedExit } from './exit.ts'
-import { Fault } from '../fault.ts'
-import { withoutMessageContext } from './hook.ts'
-import { checkName, checkPath, pathBytesMax } from '../path.ts'
+import { failedExit } from '../protocol/exit.ts'
+import { Fault } from '../faults/fault.ts'
+import { withoutMessageContext } from '../cell/hook.ts'
+import { checkName, checkPath, pathBytesMax } from '../contracts/path.ts'
 import { journalMissing } from '../durable/recovery.ts'
 import { refOf } from '../messaging/ref.ts'
 import { strictRootArgs } from './strict-spawn.ts'
 import { markUnready, queueBehindUnready, recoversChildren, retriesFailedStart } from './start-order.ts'
-import type { EventKind } from '../diagnostics/event-log.ts'
-import type { ActorDefinition } from '../definition.ts'
+import type { EventKind } from '../cell/diagnostics/event-log.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 import type { LocalRef } from '../messaging/ref.ts'
-import type { SpawnOptions } from '../actor.ts'
-import type { RespawnOptions } from '../supervision.ts'
+import type { SpawnOptions } from '../definitions/actor.ts'
+import type { RespawnOptions } from '../definitions/supervision.ts'
 
 /** Maximum actors per runtime. That many idle actors take about 4 GB. */
 export const actorsMax = 10_000_000

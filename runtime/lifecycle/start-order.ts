@@ -7,11 +7,11 @@
 // The first start of an app's declared root counts as a later one, unless it fails on a bug or an invalid setting.
 //
 // No hook waits for any of this, so a waiting tree can stop and move like any other.
-import { booting, down, ended, halting, queued, recovering, starting, unready } from '../cell-flags.ts'
+import { booting, down, ended, halting, queued, recovering, starting, unready } from '../cell/cell-flags.ts'
 import { isBug } from '../faults/app-faults.ts'
 import { hasTrait } from '../faults/declaration.ts'
-import type { Cell } from '../cell.ts'
-import type { Fault } from '../fault.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Fault } from '../faults/fault.ts'
 
 /** Whether the children that `parent` starts now belong to a tree that has run before. */
 export function recoversChildren({ flags }: Cell): boolean {

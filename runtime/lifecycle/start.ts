@@ -1,5 +1,5 @@
 // Starts an incarnation: state factory, `started` hook, then message processing.
-import { asOwner } from '../context.ts'
+import { asOwner } from '../cell/context.ts'
 import {
   booting,
   busy,
@@ -11,20 +11,20 @@ import {
   starting,
   recovering,
   unready,
-} from '../cell-flags.ts'
-import { Fault } from '../fault.ts'
+} from '../cell/cell-flags.ts'
+import { Fault } from '../faults/fault.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { recoverActor } from '../durable/recovery.ts'
-import { isThenable, whenSettled } from '../thenable.ts'
-import { runHook } from './hook.ts'
-import { disposeResources, openResources } from './resources.ts'
+import { isThenable, whenSettled } from '../base/thenable.ts'
+import { runHook } from '../cell/hook.ts'
+import { disposeResources, openResources } from '../cell/resources/resources.ts'
 import { warnIfUnmovable } from './strict-spawn.ts'
 import { continueStarts } from './start-order.ts'
-import { abortSignalForDisposal, renewSignal } from '../work/activities.ts'
+import { abortSignalForDisposal, renewSignal } from '../handlers/activities.ts'
 import { isBug } from '../faults/app-faults.ts'
-import type { Self } from '../actor.ts'
-import type { Cell, StartCallback } from '../cell.ts'
-import type { Directive } from '../supervision.ts'
+import type { Self } from '../definitions/actor.ts'
+import type { Cell, StartCallback } from '../cell/cell.ts'
+import type { Directive } from '../definitions/supervision.ts'
 
 /** A failed start goes to the supervisor like any failure, unless `onStarted` handles it. */
 export function startIncarnation(cell: Cell, onStarted?: StartCallback): void {

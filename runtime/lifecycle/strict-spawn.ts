@@ -1,9 +1,9 @@
 // In strict mode, a spawn shows what would go wrong once its tree has to run in another thread or on another node.
-import { warnOnce } from '../diagnostics/warn-once.ts'
+import { warnOnce } from '../cell/diagnostics/warn-once.ts'
 import { asDelivered } from '../messaging/delivered-value.ts'
 import { checkPayload } from '../messaging/ref.ts'
-import type { Cell, Host } from '../cell.ts'
-import type { ActorDefinition } from '../definition.ts'
+import type { Cell, Host } from '../cell/cell.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 
 /** A root's arguments as a worker gets them. Those that cannot be sent stay as they are, and cause a warning. */
 export function strictRootArgs(

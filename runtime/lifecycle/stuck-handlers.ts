@@ -1,7 +1,7 @@
 // Lets the shutdown timeouts of stuck handlers run concurrently while a runtime stops its actors one by one.
-import { Deadline } from '../scheduling/timer-queue.ts'
+import { Deadline } from '../time/timer-queue.ts'
 import { killOverdue } from './termination.ts'
-import type { Cell } from '../cell.ts'
+import type { Cell } from '../cell/cell.ts'
 
 /**
  * Kills each actor below `guardian` that is handling a message now and still handles the same one after its `shutdownMs`.

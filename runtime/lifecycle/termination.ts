@@ -13,19 +13,19 @@ import {
   starting,
   stopOrdered,
   suspended,
-} from '../cell-flags.ts'
-import { Deadline } from '../scheduling/timer-queue.ts'
-import { KILLED, STOPPED } from './exit.ts'
+} from '../cell/cell-flags.ts'
+import { Deadline } from '../time/timer-queue.ts'
+import { KILLED, STOPPED } from '../protocol/exit.ts'
 import { abandon, canHaltSynchronously, clearIncarnation, Halt, logSkippedHooks } from './halt.ts'
-import { afterActorCode } from './hook.ts'
+import { afterActorCode } from '../cell/hook.ts'
 import { refuseOffers } from '../messaging/offer.ts'
 import { deadLetterFault, drop } from '../messaging/router.ts'
-import { notifyWatchers, whenEnded } from './watches.ts'
-import { addChildTally } from '../diagnostics/accounting.ts'
-import type { Cell } from '../cell.ts'
+import { notifyWatchers, whenEnded } from '../messaging/watches.ts'
+import { addChildTally } from '../cell/diagnostics/accounting.ts'
+import type { Cell } from '../cell/cell.ts'
 import type { DeadReason } from '../messaging/dead-letters.ts'
-import type { EventKind } from '../diagnostics/event-log.ts'
-import type { Exit } from './exit.ts'
+import type { EventKind } from '../cell/diagnostics/event-log.ts'
+import type { Exit } from '../protocol/exit.ts'
 
 /** Ends an incarnation and calls `done` with the actual exit. The mailbox is preserved. */
 export function halt(cell: Cell, exit: Exit, done: (exit: Exit) => void): void {

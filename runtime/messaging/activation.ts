@@ -1,10 +1,10 @@
 // Activates entities on demand when a message has no running receiver.
-import { Cell } from '../cell.ts'
-import { closed } from '../cell-flags.ts'
+import { Cell } from '../cell/cell.ts'
+import { closed } from '../cell/cell-flags.ts'
 import { makeOffer } from './offer.ts'
 import { deadLetterFault, deliver, rejectUndeliverable } from './router.ts'
-import { Envelope } from './envelope.ts'
-import type { Host } from '../cell.ts'
+import { Envelope } from '../protocol/envelope.ts'
+import type { Host } from '../cell/cell.ts'
 import type { RemoteAddress } from '../contracts/remote-address.ts'
 
 /** Activates the entity at a path, if possible. */

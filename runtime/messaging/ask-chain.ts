@@ -1,9 +1,9 @@
 // Detects deadlocks in chains of asks.
-import { busy, ended, halting } from '../cell-flags.ts'
-import { Fault } from '../fault.ts'
-import { isControl } from './call-message.ts'
-import type { Cell } from '../cell.ts'
-import type { Envelope } from './envelope.ts'
+import { busy, ended, halting } from '../cell/cell-flags.ts'
+import { Fault } from '../faults/fault.ts'
+import { isControl } from '../protocol/call-message.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** Maximum length of an ask chain; a longer one fails with `ask-cycle`. Each ask walks its chain. */
 export const askChainMax = 100

@@ -1,8 +1,8 @@
 // Keeps asks from expiring while their actor waits to move to a newer release, which can take as long as the slowest
 // handler in its shard. The receiver asks for more time, and the caller decides: it restarts only the default timeout.
 // Each runtime on the way then adopts the caller's deadline, so an expired ask is still never handled.
-import type { Addressable, Envelope } from './envelope.ts'
-import type { Mailbox } from './mailbox.ts'
+import type { Addressable, Envelope } from '../protocol/envelope.ts'
+import type { Mailbox } from '../cell/mailbox.ts'
 
 /** How much longer an ask with the default timeout waits for a handler that a rollout adds. */
 export const askExtensionMsMax = 60_000

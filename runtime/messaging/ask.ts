@@ -1,14 +1,14 @@
 // Pending request/response state and its timeout.
 import { copyFault } from '../faults/copy-fault.ts'
 import { askExtensionMsMax, extendCallers, extendsBelowMs } from './ask-extension.ts'
-import { unsentReply } from './late-fault.ts'
-import { contextOwner, rejectAs } from '../context.ts'
-import { Fault } from '../fault.ts'
-import type { Operation } from '../diagnostics/operations.ts'
-import type { FaultRecord } from '../fault.ts'
-import type { Envelope, Origin, Addressable } from './envelope.ts'
-import type { TimerEntry, TimerQueue } from '../scheduling/timer-queue.ts'
-import { timeoutMsDefault } from './ask-timeout.ts'
+import { unsentReply } from '../protocol/late-fault.ts'
+import { contextOwner, rejectAs } from '../cell/context.ts'
+import { Fault } from '../faults/fault.ts'
+import type { Operation } from '../cell/diagnostics/operations.ts'
+import type { FaultRecord } from '../faults/fault.ts'
+import type { Envelope, Origin, Addressable } from '../protocol/envelope.ts'
+import type { TimerEntry, TimerQueue } from '../time/timer-queue.ts'
+import { timeoutMsDefault } from '../protocol/ask-timeout.ts'
 
 /** Ask outcomes: `opened` = replied + faulted + expired + waiting. */
 export class AskCounters {

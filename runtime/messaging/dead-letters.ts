@@ -1,6 +1,6 @@
 // Counts unhandled messages by reason and retains the newest for replay.
-import type { Fault } from '../fault.ts'
-import type { Envelope } from './envelope.ts'
+import type { Fault } from '../faults/fault.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** Dead letters retained for inspection and replay; older ones are only counted. */
 export const deadLettersKeptMax = 1_000

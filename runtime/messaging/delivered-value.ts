@@ -1,6 +1,6 @@
 // Gives a receiver in the sender's thread what a receiver in another thread would get.
-import { Fault } from '../fault.ts'
-import type { Host } from '../cell.ts'
+import { Fault } from '../faults/fault.ts'
+import type { Host } from '../cell/cell.ts'
 
 export type SendVerb = 'tell' | 'ask' | 'offer' | 'stream' | 'forward'
 

@@ -1,11 +1,11 @@
 // Backpressure: offers wait for mailbox capacity.
-import { closed } from '../cell-flags.ts'
-import type { Envelope } from './envelope.ts'
-import { contextOwner, rejectAs } from '../context.ts'
-import { Fault } from '../fault.ts'
+import { closed } from '../cell/cell-flags.ts'
+import type { Envelope } from '../protocol/envelope.ts'
+import { contextOwner, rejectAs } from '../cell/context.ts'
+import { Fault } from '../faults/fault.ts'
 import { deadLetterFault, deliver } from './router.ts'
-import type { Cell, WaitingOffer } from '../cell.ts'
-import type { TimerEntry } from '../scheduling/timer-queue.ts'
+import type { Cell, WaitingOffer } from '../cell/cell.ts'
+import type { TimerEntry } from '../time/timer-queue.ts'
 
 /** Pending offers per actor. Without a limit, they would bypass the mailbox's bound. */
 export const offersMax = 10_000

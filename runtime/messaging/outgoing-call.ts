@@ -1,12 +1,12 @@
 // The caller's side of cancellable asks and streams.
-import { toHex } from '../bytes/text-encodings.ts'
-import { Fault } from '../fault.ts'
-import { callName, cancelledFault, cancelName, isWindow, pullName, streamWindowMax } from './call-message.ts'
-import type { Operation } from '../diagnostics/operations.ts'
+import { toHex } from '../base/bytes/text-encodings.ts'
+import { Fault } from '../faults/fault.ts'
+import { callName, cancelledFault, cancelName, isWindow, pullName, streamWindowMax } from '../protocol/call-message.ts'
+import type { Operation } from '../cell/diagnostics/operations.ts'
 import type { CancelSignal } from '../contracts/cancel-signal.ts'
 import type { Random } from '../contracts/random.ts'
 import type { Ask } from './ask.ts'
-import type { CallMessage, StreamBatch } from './call-message.ts'
+import type { CallMessage, StreamBatch } from '../protocol/call-message.ts'
 
 /** The part of a ref that sends messages without adding metadata. */
 export interface CallTarget {

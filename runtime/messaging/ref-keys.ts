@@ -1,7 +1,7 @@
 // Keeps every entry of a Map whose keys include two refs to one path. A thread has one ref for each path, but a stored
 // state may date from a release that had several.
 import { LocalRef } from './ref.ts'
-import type { Host } from '../cell.ts'
+import type { Host } from '../cell/cell.ts'
 
 const warned = new WeakSet<Host>()
 

@@ -1,30 +1,30 @@
 // Implements refs, caching the local cell or the remote route.
 import { Ask } from './ask.ts'
-import { timeoutOf } from './ask-timeout.ts'
+import { timeoutOf } from '../protocol/ask-timeout.ts'
 import { tryActivate, activateAndDeliver, activateAndOffer } from './activation.ts'
 import { checkAskCycle } from './ask-chain.ts'
-import { Cell } from '../cell.ts'
-import { absent, closed, detached, ended } from '../cell-flags.ts'
+import { Cell } from '../cell/cell.ts'
+import { absent, closed, detached, ended } from '../cell/cell-flags.ts'
 import {
   contextErrand,
   contextMessage,
   outsideOfActors,
   contextOwner,
   inheritedMetadata,
-} from '../context.ts'
+} from '../cell/context.ts'
 import { requestStop } from '../cell/request-stop.ts'
-import { Envelope } from './envelope.ts'
-import { Fault } from '../fault.ts'
-import { NEVER_EXISTED } from '../lifecycle/exit.ts'
+import { Envelope } from '../protocol/envelope.ts'
+import { Fault } from '../faults/fault.ts'
+import { NEVER_EXISTED } from '../protocol/exit.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
-import { observation, untraced } from '../observer.ts'
+import { observation, untraced } from '../cell/observer.ts'
 import { makeOffer } from './offer.ts'
-import { freezeDeep } from './payload.ts'
-import { gateOf } from '../durable/gate-of.ts'
-import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
+import { freezeDeep } from '../protocol/payload.ts'
+import { gateOf } from './gate-of.ts'
+import { isKey, keyCharactersMax, onceName } from '../protocol/system-messages.ts'
 import { retryKeySuffix, retryOn } from './retry.ts'
 import { deadLetterFault, deliver } from './router.ts'
-import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
+import { lastExit, observe, withLastKnownExit } from './watches.ts'
 import {
   callName,
   mergeMetadata,
@@ -32,20 +32,20 @@ import {
   streamWindowDefault,
   taskName,
   withHeader,
-} from './call-message.ts'
+} from '../protocol/call-message.ts'
 import { askCancellably, randomId, readStream } from './outgoing-call.ts'
 import { checkWritable } from '../cell/current-message.ts'
-import { checkPath, isPath } from '../path.ts'
-import { Operation } from '../diagnostics/operations.ts'
+import { checkPath, isPath } from '../contracts/path.ts'
+import { Operation } from '../cell/diagnostics/operations.ts'
 import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
-import { runningResource } from '../lifecycle/resource-owner.ts'
+import { runningResource } from '../cell/resources/resource-owner.ts'
 import type { SendVerb } from './delivered-value.ts'
-import type { CallHeader, Message } from './call-message.ts'
-import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
-import type { NextKey } from '../context.ts'
-import type { Host } from '../cell.ts'
-import type { Addressable } from './envelope.ts'
-import type { Exit } from '../lifecycle/exit.ts'
+import type { CallHeader, Message } from '../protocol/call-message.ts'
+import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../definitions/actor.ts'
+import type { NextKey } from '../cell/context.ts'
+import type { Host } from '../cell/cell.ts'
+import type { Addressable } from '../protocol/envelope.ts'
+import type { Exit } from '../protocol/exit.ts'
 
 /** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
 export class LocalRef implements Ref {

@@ -1,9 +1,9 @@
 // Repeats an idempotent request while its receiver restarts, moves or fails over.
-import { isRetried } from './outage.ts'
-import { Fault } from '../fault.ts'
-import { pause } from '../scheduling/pause.ts'
-import { timeoutOf } from './ask-timeout.ts'
-import type { RetryOptions } from '../actor.ts'
+import { isRetried } from '../protocol/outage.ts'
+import { Fault } from '../faults/fault.ts'
+import { pause } from '../time/pause.ts'
+import { timeoutOf } from '../protocol/ask-timeout.ts'
+import type { RetryOptions } from '../definitions/actor.ts'
 import type { Timers } from '../contracts/clock.ts'
 
 /** How long a request is retried through a failover, in milliseconds. */

@@ -1,5 +1,5 @@
 // Delivers envelopes to local mailboxes or to dead letters.
-import { lockName, stepName } from '../durable/transaction/protocol.ts'
+import { lockName, stepName } from '../protocol/transaction-messages.ts'
 import {
   blocked,
   closed,
@@ -10,20 +10,20 @@ import {
   remotelySupervised,
   traced,
   working,
-} from '../cell-flags.ts'
-import { Envelope } from './envelope.ts'
+} from '../cell/cell-flags.ts'
+import { Envelope } from '../protocol/envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
-import { copyOfReply } from '../durable/copy-reply.ts'
-import { unsentReply } from './late-fault.ts'
-import { Fault } from '../fault.ts'
-import { notQueued } from '../scheduling/scheduler.ts'
-import { accessCheckIn, callName, isControl, messageName, taskName, withHeader } from './call-message.ts'
-import { reliableName } from '../durable/system-messages.ts'
+import { copyOfReply } from './copy-reply.ts'
+import { unsentReply } from '../protocol/late-fault.ts'
+import { Fault } from '../faults/fault.ts'
+import { notQueued } from '../cell/scheduler.ts'
+import { accessCheckIn, callName, isControl, messageName, taskName, withHeader } from '../protocol/call-message.ts'
+import { reliableName } from '../protocol/system-messages.ts'
 import { asDelivered } from './delivered-value.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'
-import type { Cell, Host } from '../cell.ts'
+import type { Cell, Host } from '../cell/cell.ts'
 import type { DeadReason } from './dead-letters.ts'
-import type { Addressable, Origin } from './envelope.ts'
+import type { Addressable, Origin } from '../protocol/envelope.ts'
 
 const slowDelivery = closed | ended | traced | paused | detached | enlisted | remotelySupervised
 

@@ -1,9 +1,9 @@
 // Holds messages that an actor has deferred.
-import { stashing } from '../cell-flags.ts'
-import { Fault } from '../fault.ts'
-import { toQueued } from './envelope.ts'
-import type { Cell } from '../cell.ts'
-import type { Envelope } from './envelope.ts'
+import { stashing } from '../cell/cell-flags.ts'
+import { Fault } from '../faults/fault.ts'
+import { toQueued } from '../protocol/envelope.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** Stashed messages per actor. Without a limit, they would bypass the mailbox's bound. */
 export const stashMax = 10_000

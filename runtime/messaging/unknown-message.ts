@@ -1,14 +1,14 @@
 // During a rollout, another node may have the handler that this one lacks. The message then stays at the head of its
 // mailbox while the actor moves there, which keeps every sender's order.
-import { endHold, hold } from '../scheduling/hold.ts'
+import { endHold, hold } from '../cell/hold.ts'
 import { roomName } from '../protocol/room-messages.ts'
-import { onceName, reliableName } from '../durable/system-messages.ts'
-import { within } from '../scheduling/timeout.ts'
+import { onceName, reliableName } from '../protocol/system-messages.ts'
+import { within } from '../time/timeout.ts'
 import { extendQueuedAsks } from './ask-extension.ts'
-import { callName } from './call-message.ts'
-import type { Cell } from '../cell.ts'
-import type { Message } from './call-message.ts'
-import type { Envelope } from './envelope.ts'
+import { callName } from '../protocol/call-message.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { Message } from '../protocol/call-message.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** For this long after a search has failed, the actor refuses that message at once. */
 const failedSearchKeptMs = 1_000

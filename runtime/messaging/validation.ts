@@ -1,9 +1,9 @@
 // Applies a definition's `internal` list and `accepts` schemas to a message from outside.
 import { escapeText } from '../faults/escape.ts'
-import { Fault } from '../fault.ts'
-import { isThenable } from '../thenable.ts'
+import { Fault } from '../faults/fault.ts'
+import { isThenable } from '../base/thenable.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { ActorDefinition } from '../definition.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 
 export interface ExternalMessage {
   /** The actor's path, for the fault. */

@@ -1,9 +1,9 @@
 // Checks that a subtree can move before it is paused.
-import { Fault } from '../fault.ts'
+import { Fault } from '../faults/fault.ts'
 import { subtree } from './quiesce.ts'
-import { timersOf } from '../scheduling/actor-timer.ts'
-import type { Cell, Host } from '../cell.ts'
-import type { Envelope } from '../messaging/envelope.ts'
+import { timersOf } from '../handlers/actor-timer.ts'
+import type { Cell, Host } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** Nesting depth of a payload inside a capture; it counts towards the codec's limit. */
 const levelsAround = 5

@@ -1,13 +1,13 @@
 // Converts a quiescent subtree to plain data for migration.
-import { accountOf } from '../diagnostics/accounting.ts'
-import { closed, down, ended, suspended } from '../cell-flags.ts'
+import { accountOf } from '../cell/diagnostics/accounting.ts'
+import { closed, down, ended, suspended } from '../cell/cell-flags.ts'
 import { CapturedSubtree } from './captured-subtree.ts'
 import { subtree } from './quiesce.ts'
-import { ActorTimer, timersOf } from '../scheduling/actor-timer.ts'
-import { watcherOf } from '../lifecycle/watches.ts'
-import { callName, parseCall } from '../messaging/call-message.ts'
+import { ActorTimer, timersOf } from '../handlers/actor-timer.ts'
+import { watcherOf } from '../messaging/watches.ts'
+import { callName, parseCall } from '../protocol/call-message.ts'
 import { withSharedObjects } from './captured-objects.ts'
-import type { Message } from '../messaging/call-message.ts'
+import type { Message } from '../protocol/call-message.ts'
 import type {
   CapturedCell,
   CapturedFailing,
@@ -15,9 +15,9 @@ import type {
   CapturedOrigin,
   CapturedSignal,
 } from './captured.ts'
-import type { Cell, Signal } from '../cell.ts'
+import type { Cell, Signal } from '../cell/cell.ts'
 import type { HandoffContext } from './captured-subtree.ts'
-import type { Envelope, Origin } from '../messaging/envelope.ts'
+import type { Envelope, Origin } from '../protocol/envelope.ts'
 
 /** Routing callbacks supplied by the migration driver. */
 export interface CaptureContext extends HandoffContext {

@@ -1,16 +1,16 @@
 // A captured subtree on the source of a move. It is reattached on abort and discarded on commit.
-import { detached, closed, down, ended, paused, quiescePending } from '../cell-flags.ts'
-import { STOPPED, SUPERSEDED } from '../lifecycle/exit.ts'
+import { detached, closed, down, ended, paused, quiescePending } from '../cell/cell-flags.ts'
+import { STOPPED, SUPERSEDED } from '../protocol/exit.ts'
 import { stopPermanently } from '../lifecycle/termination.ts'
 import { unpause } from './quiesce.ts'
-import { cancelAllTimers, timersOf } from '../scheduling/actor-timer.ts'
-import { Watch, watcherOf } from '../lifecycle/watches.ts'
-import { abortActivities } from '../work/activities.ts'
+import { cancelAllTimers, timersOf } from '../handlers/actor-timer.ts'
+import { Watch, watcherOf } from '../messaging/watches.ts'
+import { abortActivities } from '../handlers/activities.ts'
 import type { Captured } from './captured.ts'
-import type { Cell, Host, Signal } from '../cell.ts'
-import type { Envelope } from '../messaging/envelope.ts'
-import type { Exit } from '../lifecycle/exit.ts'
-import type { TimerEntry } from '../scheduling/timer-queue.ts'
+import type { Cell, Host, Signal } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
+import type { Exit } from '../protocol/exit.ts'
+import type { TimerEntry } from '../time/timer-queue.ts'
 
 /** Callbacks that hand watches, signals and offers over to remoting. */
 export interface HandoffContext {

@@ -2,10 +2,10 @@
 import type { SharedObjects } from '../contracts/commit.ts'
 import type { DeadReason } from '../messaging/dead-letters.ts'
 import type { CapturedDurable, HandledMark } from '../durable/durable-context.ts'
-import type { Exit } from '../lifecycle/exit.ts'
-import type { FaultRecord } from '../fault.ts'
-import type { ChildSpec } from '../supervision.ts'
-import type { CapturedTimer } from '../scheduling/actor-timer.ts'
+import type { Exit } from '../protocol/exit.ts'
+import type { FaultRecord } from '../faults/fault.ts'
+import type { ChildSpec } from '../definitions/supervision.ts'
+import type { CapturedTimer } from '../handlers/actor-timer.ts'
 
 /** A message's origin: a timer key, an ask's reply address, or `unwanted` for an expired ask or cancelled timer. */
 export type CapturedOrigin =

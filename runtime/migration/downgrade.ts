@@ -1,12 +1,12 @@
 // Converts captured state for a target that runs older definitions.
 import { findSharedObjects } from '../durable/state/shared-objects.ts'
-import { Fault } from '../fault.ts'
-import { runHook } from '../lifecycle/hook.ts'
+import { Fault } from '../faults/fault.ts'
+import { runHook } from '../cell/hook.ts'
 import { withSharedObjects, withRestoredObjects } from './captured-objects.ts'
-import { copyData } from '../durable/state/copy-data.ts'
-import type { ActorDefinition } from '../definition.ts'
+import { copyData } from '../base/copy-data.ts'
+import type { ActorDefinition } from '../definitions/definition.ts'
 import type { Captured, CapturedCell } from './captured.ts'
-import type { Host } from '../cell.ts'
+import type { Host } from '../cell/cell.ts'
 
 export interface DowngradeTarget {
   /** The target's lower versions, by definition name. */

@@ -1,6 +1,6 @@
 // Pauses a subtree so that it can be captured between messages.
 import { askChainMax } from '../messaging/ask-chain.ts'
-import { Cell } from '../cell.ts'
+import { Cell } from '../cell/cell.ts'
 import {
   detached,
   busy,
@@ -12,18 +12,18 @@ import {
   paused,
   quiescePending,
   starting,
-} from '../cell-flags.ts'
-import { outsideOfActors } from '../context.ts'
-import { Deadline } from '../scheduling/timer-queue.ts'
-import { Fault } from '../fault.ts'
-import { afterActorCode } from '../lifecycle/hook.ts'
-import { invariant } from '../invariant.ts'
-import { descendants } from '../lookup.ts'
+} from '../cell/cell-flags.ts'
+import { outsideOfActors } from '../cell/context.ts'
+import { Deadline } from '../time/timer-queue.ts'
+import { Fault } from '../faults/fault.ts'
+import { afterActorCode } from '../cell/hook.ts'
+import { invariant } from '../base/invariant.ts'
+import { descendants } from '../cell/lookup.ts'
 import { deadLetterFault } from '../messaging/router.ts'
 import { closeResources } from '../lifecycle/start.ts'
-import { handOverActivities, hasUninterruptibleTask } from '../work/activities.ts'
-import type { Host, QuiescenceListener } from '../cell.ts'
-import type { Envelope } from '../messaging/envelope.ts'
+import { handOverActivities, hasUninterruptibleTask } from '../handlers/activities.ts'
+import type { Host, QuiescenceListener } from '../cell/cell.ts'
+import type { Envelope } from '../protocol/envelope.ts'
 
 /** Roots that refuse to pause for a move while that would interrupt a task. */
 export const keepsTasksUntilMs: WeakMap<Cell, number> = new WeakMap()

@@ -1,12 +1,12 @@
 // A restored, paused subtree on the target of a move. It is either activated or disposed.
-import { detached, closed, down, ended } from '../cell-flags.ts'
+import { detached, closed, down, ended } from '../cell/cell-flags.ts'
 import { countCell } from './captured-subtree.ts'
 import { claimJournal } from '../durable/recovery.ts'
-import { SUPERSEDED } from '../lifecycle/exit.ts'
+import { SUPERSEDED } from '../protocol/exit.ts'
 import { unpause } from './quiesce.ts'
 import type { Captured } from './captured.ts'
-import type { Cell } from '../cell.ts'
-import type { ActorTimer } from '../scheduling/actor-timer.ts'
+import type { Cell } from '../cell/cell.ts'
+import type { ActorTimer } from '../handlers/actor-timer.ts'
 
 /** A timer and its delay from activation. */
 export interface RestoredTimer {

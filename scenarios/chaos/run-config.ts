@@ -1,6 +1,6 @@
 // Resolves a plan, command-line overrides and a seed into a schedule of the faults available on this machine.
 import { allFaults, catalogue } from './faults/catalogue.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { missingCapabilities } from './hosts/capabilities.ts'
 import { planNamed, readPlan } from './plan/plan-reader.ts'
 import { schedule } from './plan/schedule.ts'

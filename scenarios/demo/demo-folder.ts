@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 
 const marker = 'troupe-demo'
 

@@ -1,5 +1,5 @@
 // Connects the demo's pipeline generation to the visitor's own model.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { GatewayConfig } from 'troupe/gateway'
 import type { Family } from './families.ts'
 

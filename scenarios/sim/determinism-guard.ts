@@ -1,6 +1,6 @@
 // Intercepts calls to real time, randomness and I/O during a simulation, and substitutes or refuses them.
 import { syncBuiltinESMExports } from 'node:module'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { nondeterministicApis } from './nondeterministic-apis.ts'
 import type { NondeterministicApi } from './nondeterministic-apis.ts'
 

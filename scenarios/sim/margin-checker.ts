@@ -1,13 +1,13 @@
 // Checks what a cluster under a floor could still lose, at the moment when each promise applies. The other checkers see
 // only what it has lost. This one watches the journals' own callbacks, and relies on no state of the replication.
 import { versionOf, isNewer } from '../../node/cluster/mirrors/resume-point.ts'
-import { hasFloor, floorVoters } from '../../runtime/cluster/state/redundancy.ts'
+import { hasFloor, floorVoters } from '../../runtime/cluster/state/replicas/redundancy.ts'
 import { emptyVersion } from '../../node/cluster/mirrors/failover/record-versions.ts'
 import type { ReplicaVersion } from '../../node/cluster/mirrors/resume-point.ts'
 import type { Journal, Append } from '../../runtime/contracts/journal.ts'
 import type { ClusterNode } from '../testing/test-cluster.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
-import type { SplitCopy } from '../../runtime/cluster/state/replica-set.ts'
+import type { SplitCopy } from '../../runtime/cluster/state/replicas/replica-set.ts'
 
 export class MarginChecker {
   readonly #flaw: (what: string) => void

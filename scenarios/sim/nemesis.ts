@@ -1,7 +1,7 @@
 // Injects and heals the scheduled faults in a simulated cluster.
 import { definitionName, hosting } from '../../runtime/cluster/placement/hosting.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
+import { pause } from '../../runtime/time/pause.ts'
 import { convertBack, rollBack, rollOut } from '../testing/app/roll-release.ts'
 import type { RollingCluster } from '../testing/app/roll-release.ts'
 import { diskHook } from './disk-faults.ts'

@@ -2,7 +2,7 @@
 //
 // C-SINGLE sees two incarnations only if both handle a message during the overlap, and an overlap may be very short.
 // These checks need no message: they inspect the former owner whenever a node applies the decision.
-import { ended } from '../../runtime/cell-flags.ts'
+import { ended } from '../../runtime/cell/cell-flags.ts'
 import { activeEntities } from '../../node/hosting/entities/active-entities.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 import type { ClusterChange } from '../../runtime/cluster/state/change.ts'

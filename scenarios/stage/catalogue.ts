@@ -1,7 +1,7 @@
 // Loads built-in scenarios by name and user scenarios by path.
-import { ActorDefinition } from '../../runtime/definition.ts'
+import { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import { escapeText } from '../../runtime/faults/escape.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { suggestName } from '../../runtime/faults/suggest-name.ts'
 import { pathToFileURL } from 'node:url'
 import { globSync } from 'node:fs'

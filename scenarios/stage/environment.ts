@@ -1,5 +1,5 @@
 // The environment that a scenario runs in: nodes, time and node operations. Each mode implements it.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'

@@ -1,10 +1,10 @@
 // Kills, stalls and slows the nodes of an existing cluster that have opted in to chaos.
 // Each fault has its own guest, which ends with the fault, so the script has nothing to undo if it is killed.
-import { Fault } from '../../runtime/fault.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
-import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { pause } from '../../runtime/time/pause.ts'
+import { cancelledFault } from '../../runtime/time/timeout.ts'
 import { guest, hasOptedIn, optInHint } from '../chaos/attach/guest.ts'
-import type { RefOf } from '../../runtime/actor.ts'
+import type { RefOf } from '../../runtime/definitions/actor.ts'
 import type { Member } from '../../runtime/cluster/state/member.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'

@@ -1,6 +1,6 @@
 // Runs a scenario in one mode and compares its result with the expected line.
 import { checkActs } from './environment.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { findScenario } from './catalogue.ts'
 import { loadAppTest } from '../testing/app/app-test.ts'
 import { Stage } from './stage.ts'

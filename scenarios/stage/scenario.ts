@@ -1,5 +1,5 @@
 // A scenario is a script with an expected result that runs on a simulated or real cluster.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { Act, Kinds, Mode } from './environment.ts'
 import type { Stage } from './stage.ts'
 

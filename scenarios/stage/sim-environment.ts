@@ -1,6 +1,6 @@
 // Runs a scenario in one process, with a virtual clock, an in-memory network and a seed.
-import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { cancelledFault } from '../../runtime/time/timeout.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { identityStub } from '../testing/app/app-test.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import { installDeterminismGuard } from '../sim/determinism-guard.ts'

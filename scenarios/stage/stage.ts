@@ -1,8 +1,8 @@
 // The API of a scenario script: nodes, node operations and time, identical in every mode.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { checkActs, checkKnown } from './environment.ts'
 import { applyPauses, checkDisruption } from '../chaos/attach/pauses.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
+import { pause } from '../../runtime/time/pause.ts'
 import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Act, Mode, Environment, ServiceAddress } from './environment.ts'
 import type { Node } from '../../node/node.ts'

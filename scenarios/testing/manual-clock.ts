@@ -1,7 +1,7 @@
 // A virtual clock that advances only when a test moves it.
 import { SystemClock } from '../../node/platform/system/system-clock.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { invariant } from '../../runtime/invariant.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { AlarmQueue } from './alarm-queue.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 

@@ -1,12 +1,12 @@
 // Simulated worker threads for tests and the simulator.
-import { crashedFault, terminatedFault } from '../../node/hosting/threads/recovery/thread-faults.ts'
-import { invariant } from '../../runtime/invariant.ts'
+import { crashedFault, terminatedFault } from '../../node/hosting/threads/thread-faults.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
-import { runningCulprit } from '../../node/hosting/threads/recovery/culprit.ts'
-import type { Host } from '../../runtime/cell.ts'
+import { runningCulprit } from '../../node/hosting/thread-recovery/culprit.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type {
   Culprit,

@@ -1,7 +1,7 @@
 // Structural equality for payloads. Refs are compared by path.
 import { isDeepStrictEqual } from 'node:util'
 import { isRef } from '../../runtime/messaging/ref.ts'
-import { isDictionary } from '../../runtime/predicates.ts'
+import { isDictionary } from '../../runtime/base/predicates.ts'
 
 /** Deeply compares plain data, arrays, maps, sets and refs. Payloads must be acyclic. */
 export function isSamePayload(a: unknown, b: unknown): boolean {

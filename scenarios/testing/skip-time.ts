@@ -1,8 +1,8 @@
 // Moves a test node's time until a workflow run has ended.
 import { setTimeout as realSleep } from 'node:timers/promises'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { ManualClock } from './manual-clock.ts'
-import type { Ref } from '../../runtime/actor.ts'
+import type { Ref } from '../../runtime/definitions/actor.ts'
 import type { WorkflowStatus } from '../../node/features/workflows/types.ts'
 
 /** Real time that a running step gets for real I/O before time is skipped. */

@@ -1,10 +1,10 @@
 // A message consumed from a probe, with methods to answer it.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { deadLetterFault } from '../../runtime/messaging/router.ts'
-import { callName, noMetadata, parseCall } from '../../runtime/messaging/call-message.ts'
-import type { CallMessage, Metadata } from '../../runtime/messaging/call-message.ts'
-import type { Host } from '../../runtime/cell.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
+import { callName, noMetadata, parseCall } from '../../runtime/protocol/call-message.ts'
+import type { CallMessage, Metadata } from '../../runtime/protocol/call-message.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
 
 /** A message received by a probe. An ask stays pending until `reply`, `fail` or its deadline. */
 export interface ProbeMessage<K extends string = string, V = unknown, R = unknown> {

@@ -1,7 +1,7 @@
 // A node with a manual clock, and with seeded randomness and scheduling.
 import { Node } from '../../node/node.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { invariant } from '../../runtime/invariant.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { runThread } from '../../node/worker-thread.ts'
 import { MemoryJournal } from '../../node/journal/memory-journal.ts'
@@ -13,9 +13,9 @@ import { skipUntilEnded } from './skip-time.ts'
 import type { WorkflowStatus } from '../../node/features/workflows/types.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { Definition, DefinitionProtocol, Ref } from '../../runtime/actor.ts'
+import type { Definition, DefinitionProtocol, Ref } from '../../runtime/definitions/actor.ts'
 import type { NodeContracts, NodeOptions } from '../../node/node-options.ts'
-import type { RootHost } from '../../node/hosting/threads/root-host.ts'
+import type { RootHost } from '../../node/hosting/root-host.ts'
 import type { Lane } from '../../runtime/contracts/wire.ts'
 
 /** Clock steps per instant; an ask, a timer or 32 messages take one. Detects livelocks within seconds. */

@@ -4,7 +4,7 @@ import { Fault } from 'troupe'
 import { narrow, traveller } from '../node/hosting/threads/fixtures/movable-actors.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import type { kid } from '../node/hosting/threads/fixtures/movable-actors.ts'
-import type { ClusterPlace } from '../../runtime/actor.ts'
+import type { ClusterPlace } from '../../runtime/definitions/actor.ts'
 import type { Exit, Node, Place, Ref, RefOf, RestartType } from 'troupe'
 
 /** A node and the placement of both actors. */

@@ -4,7 +4,7 @@ import { recordBytesMax, recordTagsMax } from '../../runtime/contracts/journal.t
 import { code } from './journal-fixture.ts'
 import { appendOf, drain, keep, textOf, Writer } from './journal-writer.ts'
 import type { Append } from '../../runtime/contracts/journal.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Given } from './journal-fixture.ts'
 
 export function appends(given: Given): void {

@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import { recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
 import { code } from './journal-fixture.ts'
 import { appendOf, drain, keep, told, Writer } from './journal-writer.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Given } from './journal-fixture.ts'
 
 export function readers(given: Given): void {

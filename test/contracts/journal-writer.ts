@@ -1,5 +1,5 @@
 // A test writer that claims an actor and tracks its sequence numbers.
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Append, FeedOptions, Journal, JournalRecord } from '../../runtime/contracts/journal.ts'
 
 export type More = Partial<Omit<Append, 'body'>> & { readonly body?: Uint8Array | string }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { letter, throwWord } from '../node/hosting/threads/courier.ts'
 import { Inbox } from '../node/hosting/threads/inbox.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Thread, ThreadRequest, Threads } from '../../runtime/contracts/threads.ts'
 
 /** These tests make no moves. */

@@ -11,7 +11,7 @@ const tests = {
 export const handoffMutants: readonly Mutant[] = [
   {
     name: 'one reason ends every hold',
-    file: 'runtime/scheduling/hold.ts',
+    file: 'runtime/cell/hold.ts',
     find: 'reasons?.delete(reason)',
     plant: 'reasons?.clear()',
     tests: tests.hold,

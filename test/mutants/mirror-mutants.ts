@@ -110,7 +110,7 @@ export const baselineMutants: readonly Mutant[] = [
   },
   {
     name: 'a baseline outlasts its disk',
-    file: 'runtime/cluster/state/baseline-table.ts',
+    file: 'runtime/cluster/state/replicas/baseline-table.ts',
     find: 'baselines.filter((one) => !involves(one, node))',
     plant: 'baselines',
   },

@@ -57,7 +57,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: 'remote watchers are dropped on a move',
-    file: 'node/hosting/threads/directory/node-directory.ts',
+    file: 'node/hosting/directory/node-directory.ts',
     find: 'if (captured.cells[index]?.isWatched === true) this.watches.movedTo(path, node)',
     plant: 'void index',
     tests: tests.whole,

@@ -23,7 +23,7 @@ export const threadTests: readonly string[] = [
 const mailbox: readonly Mutant[] = [
   {
     name: 'the ring forgets its order at its end',
-    file: 'runtime/messaging/mailbox.ts',
+    file: 'runtime/cell/mailbox.ts',
     find: 'this.#head = (this.#head - 1) & (this.#ring.length - 1)',
     plant: 'this.#head = 0',
     tests: ['test/properties/mailbox.test.ts'],
@@ -47,21 +47,21 @@ const mailbox: readonly Mutant[] = [
     file: 'runtime/messaging/router.ts',
     find: 'refused.set(reason, (refused.get(reason) ?? 0) + 1)',
     plant: '',
-    tests: ['test/runtime/diagnostics/accounting.test.ts'],
+    tests: ['test/runtime/cell/diagnostics/accounting.test.ts'],
   },
   {
     name: 'a stopped actor takes mail',
     file: 'runtime/messaging/router.ts',
     find: 'if ((cell.flags & (closed | ended)) === 0) {',
     plant: 'if ((cell.flags & ended) === 0) {',
-    tests: ['test/runtime/diagnostics/accounting.test.ts'],
+    tests: ['test/runtime/cell/diagnostics/accounting.test.ts'],
   },
   {
     name: 'a busy actor handles the next message',
-    file: 'runtime/cell-flags.ts',
+    file: 'runtime/cell/cell-flags.ts',
     find: 'held | busy |',
     plant: 'held |',
-    tests: ['test/runtime/async-handler.test.ts'],
+    tests: ['test/runtime/turn/async-handler.test.ts'],
   },
   {
     name: 'unstash turns the order round',
@@ -89,7 +89,7 @@ const asks: readonly Mutant[] = [
   },
   {
     name: 'an expired ask is handled all the same',
-    file: 'runtime/scheduling/turn.ts',
+    file: 'runtime/turn/turn.ts',
     find: 'if (origin !== undefined && !origin.wanted) {',
     plant: 'if (origin === undefined && host.isStrict === undefined) {',
     tests: ['test/runtime/messaging/ask.test.ts'],
@@ -113,7 +113,7 @@ const asks: readonly Mutant[] = [
     file: 'runtime/messaging/router.ts',
     find: 'envelope.origin?.refuse(fault ?? withFailure(host, envelope, deadLetterFault(envelope, reason)))',
     plant: '',
-    tests: ['test/runtime/scheduling/overload.slow.test.ts'],
+    tests: ['test/runtime/turn/overload.slow.test.ts'],
   },
   {
     name: 'an unknown outcome is called known',
@@ -127,21 +127,21 @@ const asks: readonly Mutant[] = [
 const timers: readonly Mutant[] = [
   {
     name: 'a cancelled timer is handled if it waits in the mailbox',
-    file: 'runtime/scheduling/actor-timer.ts',
+    file: 'runtime/handlers/actor-timer.ts',
     find: 'this.wanted = false',
     plant: '',
-    tests: ['test/runtime/scheduling/actor-timer.test.ts'],
+    tests: ['test/runtime/handlers/actor-timer.test.ts'],
   },
   {
     name: 'a periodic timer fires while its last message is unhandled',
-    file: 'runtime/scheduling/actor-timer.ts',
+    file: 'runtime/handlers/actor-timer.ts',
     find: 'if (this.#isUnhandled) {',
     plant: 'if (this.#isUnhandled && this.#periodMs === undefined) {',
     tests: ['test/runtime/migration/restore.test.ts'],
   },
   {
     name: 'a replaced timer still fires',
-    file: 'runtime/scheduling/actor-timer.ts',
+    file: 'runtime/handlers/actor-timer.ts',
     find: 'timers.get(message.key)?.cancel()',
     plant: '',
     tests: ['test/runtime/migration/restore.test.ts'],
@@ -151,11 +151,11 @@ const timers: readonly Mutant[] = [
     file: 'runtime/lifecycle/halt.ts',
     find: 'cancelAllTimers(cell)',
     plant: '',
-    tests: ['test/runtime/scheduling/actor-timer.test.ts'],
+    tests: ['test/runtime/handlers/actor-timer.test.ts'],
   },
   {
     name: 'the heap loses its order on removal',
-    file: 'runtime/scheduling/timer-queue.ts',
+    file: 'runtime/time/timer-queue.ts',
     find: 'if (index > 0 && this.#isBefore(entry, dueMs, parent)) this.#siftUp(entry, dueMs, index)',
     plant: 'if (index < 0) this.#siftUp(entry, dueMs, index)',
     tests: ['test/properties/timer-queue.test.ts'],
@@ -179,10 +179,10 @@ const lives: readonly Mutant[] = [
   },
   {
     name: 'a late handler is taken into the next incarnation',
-    file: 'runtime/scheduling/turn.ts',
+    file: 'runtime/turn/turn.ts',
     find: 'if (cell.incarnation !== incarnation || hasFailed) return\n    if ((cell.flags & committing)',
     plant: 'if (hasFailed) return\n    if ((cell.flags & committing)',
-    tests: ['test/runtime/async-handler.test.ts'],
+    tests: ['test/runtime/turn/async-handler.test.ts'],
   },
   {
     name: 'the first child is ended first',
@@ -207,24 +207,24 @@ const lives: readonly Mutant[] = [
   },
   {
     name: 'a watcher is notified twice',
-    file: 'runtime/lifecycle/watches.ts',
+    file: 'runtime/messaging/watches.ts',
     find: 'for (const onExit of watchers.values()) onExit(exit)',
     plant: 'for (const onExit of watchers.values()) { onExit(exit); onExit(exit) }',
-    tests: ['test/runtime/lifecycle/watch.test.ts'],
+    tests: ['test/runtime/messaging/watch.test.ts'],
   },
   {
     name: 'unwatch leaves the signal in the lane',
-    file: 'runtime/lifecycle/watches.ts',
+    file: 'runtime/messaging/watches.ts',
     find: "if (signal.type !== 'down' || signal.ref.path !== path) return false",
     plant: 'if (signal !== undefined) return false',
-    tests: ['test/runtime/lifecycle/watch.test.ts'],
+    tests: ['test/runtime/messaging/watch.test.ts'],
   },
   {
     name: 'the name of an ended actor stays taken',
     file: 'runtime/lifecycle/termination.ts',
     find: 'host.registry.delete(cell.path)',
     plant: '',
-    tests: ['test/runtime/names.test.ts'],
+    tests: ['test/runtime/cell/names.test.ts'],
   },
   {
     name: 'a restart drops the mailbox',
@@ -235,7 +235,7 @@ const lives: readonly Mutant[] = [
   },
   {
     name: 'a failed message is handled again',
-    file: 'runtime/scheduling/turn.ts',
+    file: 'runtime/turn/turn.ts',
     find: 'triesMax === 1 ||',
     plant: 'triesMax === 0 ||',
     tests: ['test/runtime/lifecycle/restart.test.ts'],
@@ -304,38 +304,38 @@ const supervision: readonly Mutant[] = [
 const others: readonly Mutant[] = [
   {
     name: 'the scheduler never yields to the event loop',
-    file: 'runtime/scheduling/scheduler.ts',
+    file: 'runtime/cell/scheduler.ts',
     find: 'this.#mustYield = this.#checkedMs - this.#pumpStartMs >= pumpMsMax',
     plant: 'this.#mustYield = false',
-    tests: ['test/runtime/scheduling/scheduler.test.ts'],
+    tests: ['test/runtime/cell/scheduler.test.ts'],
   },
   {
     name: 'a turn has no end',
-    file: 'runtime/scheduling/scheduler.ts',
+    file: 'runtime/cell/scheduler.ts',
     find: 'const budget = this.#untilCheck < turnMessagesMax ? this.#untilCheck : turnMessagesMax',
     plant: 'const budget = 1_000_000',
-    tests: ['test/runtime/scheduling/scheduler.test.ts'],
+    tests: ['test/runtime/cell/scheduler.test.ts'],
   },
   {
     name: 'strict mode looks at the top level only',
-    file: 'runtime/messaging/payload.ts',
+    file: 'runtime/protocol/payload.ts',
     find: 'levels.push(levelOf(value, kind))',
     plant: '',
     tests: ['test/runtime/messaging/strict.test.ts'],
   },
   {
     name: 'a name may hold anything',
-    file: 'runtime/path.ts',
+    file: 'runtime/contracts/path.ts',
     find: "if (typeof path !== 'string' || path.length > pathBytesMax || !segments.test(path)) refuse(path, Infinity)",
     plant: '',
-    tests: ['test/runtime/path.test.ts'],
+    tests: ['test/runtime/contracts/path.test.ts'],
   },
   {
     name: 'counters omit dead letters of terminated actors',
     file: 'runtime/lifecycle/termination.ts',
     find: 'totals.deadInCells += count',
     plant: 'void count',
-    tests: ['test/runtime/diagnostics/accounting.test.ts'],
+    tests: ['test/runtime/cell/diagnostics/accounting.test.ts'],
   },
 ]
 
@@ -348,7 +348,7 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'one move changes a home twice',
-    file: 'node/hosting/threads/directory/home-table.ts',
+    file: 'node/hosting/directory/home-table.ts',
     find: 'if (this.#entries.get(entry.top) !== entry || entry.epoch !== from) return false',
     plant: 'if (this.#entries.get(entry.top) !== entry || from < 0) return false',
   },
@@ -402,7 +402,7 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'an end in the new home is not believed before the move is known',
-    file: 'node/hosting/threads/directory/node-directory.ts',
+    file: 'node/hosting/directory/node-directory.ts',
     find: 'if (thread === entry.move?.target && epoch === entry.epoch + 1)',
     plant: 'if (thread === -1)',
   },
@@ -456,7 +456,7 @@ const threads: readonly Mutant[] = [
   },
   {
     name: 'a spawn that was lost with its thread is restarted',
-    file: 'node/hosting/threads/recovery/loss-handler.ts',
+    file: 'node/hosting/thread-recovery/loss-handler.ts',
     find: 'return hasStarted || isInherited || move !== undefined',
     plant: 'return hasStarted || isInherited || move !== null',
   },

@@ -1,7 +1,7 @@
 // Tests of fairness on the real clock: neither a flood nor an endless chain of awaits keeps others, or timers, waiting.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { defineActor, startNode } from 'troupe'
-import { turnMessagesMax } from '../../runtime/scheduling/scheduler.ts'
+import { turnMessagesMax } from '../../runtime/cell/scheduler.ts'
 import type { Node, Ref } from 'troupe'
 
 // Progress is measured in messages rather than time, so results do not depend on machine speed.

@@ -1,5 +1,5 @@
 // An in-memory `Disk` for tests.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { Disk } from '../../runtime/contracts/disk.ts'
 
 /** Stores files by path; folders are implicit. */

@@ -1,7 +1,7 @@
 // Properties of the fault, for all thrown values.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 
 const traps = ['get', 'has', 'getPrototypeOf', 'ownKeys', 'getOwnPropertyDescriptor'] as const
 

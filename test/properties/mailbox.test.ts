@@ -1,8 +1,8 @@
 // Checks the mailbox against a list model.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Envelope } from '../../runtime/messaging/envelope.ts'
-import { Mailbox } from '../../runtime/messaging/mailbox.ts'
+import { Envelope } from '../../runtime/protocol/envelope.ts'
+import { Mailbox } from '../../runtime/cell/mailbox.ts'
 
 const nobody = { path: 'nobody' }
 

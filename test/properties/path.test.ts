@@ -1,8 +1,8 @@
 // Properties of the path, for all texts.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Fault } from '../../runtime/fault.ts'
-import { checkName, checkPath, isPath, pathBytesMax } from '../../runtime/path.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { checkName, checkPath, isPath, pathBytesMax } from '../../runtime/contracts/path.ts'
 
 const letters = 'abcXYZ019'
 const anyCharacter = fc.constantFrom(

@@ -1,7 +1,7 @@
 // Properties of the payload, for all values.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { freezeDeep, findPayloadProblem } from '../../runtime/messaging/payload.ts'
+import { freezeDeep, findPayloadProblem } from '../../runtime/protocol/payload.ts'
 
 const noRefs = (): boolean => false
 const safeKey = fc

@@ -8,7 +8,7 @@ import { checkSupervision } from '../../scenarios/testing/checkers/check-supervi
 import { checkTree } from '../../scenarios/testing/checkers/check-tree.ts'
 import { LifecycleRecorder } from '../../scenarios/testing/history/lifecycle-recorder.ts'
 import { actorOf, trees } from './random-tree.ts'
-import type { Cell } from '../../runtime/cell.ts'
+import type { Cell } from '../../runtime/cell/cell.ts'
 import type { LifecycleHistory } from '../../scenarios/testing/history/lifecycle-history.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { Plan } from './random-tree.ts'

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/contracts/random.ts'
-import { TimerQueue } from '../../runtime/scheduling/timer-queue.ts'
+import { TimerQueue } from '../../runtime/time/timer-queue.ts'
 import { ManualClock } from '../../scenarios/testing/manual-clock.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
-import type { TimerEntry } from '../../runtime/scheduling/timer-queue.ts'
+import type { TimerEntry } from '../../runtime/time/timer-queue.ts'
 
 const actsEach = 10_000
 

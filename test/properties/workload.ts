@@ -1,9 +1,9 @@
 // A workload of scripted actors that record their history for the checkers.
 import { defineActor, Fault } from 'troupe'
-import { isThenable } from '../../runtime/thenable.ts'
+import { isThenable } from '../../runtime/base/thenable.ts'
 import type { Exit, Overflow, Ref, RestartType, Self, Strategy } from 'troupe'
 import type { TestNode } from 'troupe/testing'
-import type { ExitCause } from '../../runtime/lifecycle/exit.ts'
+import type { ExitCause } from '../../runtime/protocol/exit.ts'
 import type { Answered, HistoryEvent } from '../../scenarios/testing/history/history.ts'
 
 /** Roots, and the children that they may have. */

@@ -1,7 +1,7 @@
 // Tests of the backoff: bounds, growth, spread and reset.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Backoff } from '../../runtime/supervision.ts'
+import type { Backoff } from '../../runtime/definitions/supervision.ts'
 import { backoff, backoffDefaults, backoffDelay, delayMsMax, nextAttempt } from '../../supervisors/backoff.ts'
 
 const policies: fc.Arbitrary<Backoff> = fc

@@ -1,8 +1,8 @@
 // Directive rule matching.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../runtime/fault.ts'
-import type { DirectiveRule } from '../../runtime/supervision.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import type { DirectiveRule } from '../../runtime/definitions/supervision.ts'
 import { directiveFor, directiveRules, directives } from '../../supervisors/directive.ts'
 
 class SaleFault extends Fault {}

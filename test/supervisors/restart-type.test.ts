@@ -1,6 +1,6 @@
 // Tests of the restart types, by enumeration.
 import { expect, test } from 'vitest'
-import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../runtime/protocol/exit.ts'
 import { restarts, restartTypes } from '../../supervisors/restart-type.ts'
 
 const causes: readonly Exit['cause'][] = [

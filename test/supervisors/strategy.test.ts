@@ -1,6 +1,6 @@
 // Exhaustive strategy tests with up to four siblings.
 import { expect, test } from 'vitest'
-import type { Strategy } from '../../runtime/supervision.ts'
+import type { Strategy } from '../../runtime/definitions/supervision.ts'
 import { restartTypes } from '../../supervisors/restart-type.ts'
 import { affected, strategies } from '../../supervisors/strategy.ts'
 import type { Sibling } from '../../supervisors/strategy.ts'

@@ -1,7 +1,7 @@
 // Supervision spec defaults and validation.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { backoffDefaults } from '../../supervisors/backoff.ts'
 import { directiveRulesMax } from '../../supervisors/directive.ts'
 import {

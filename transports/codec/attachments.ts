@@ -1,6 +1,6 @@
 // Copies or transfers a payload's binary data on send. Small values go in the body; large ones become attachments.
 import { types } from 'node:util'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { bytesKinds, firstBytesTag, Tagged } from './tagged.ts'
 import type { Bytes, BytesKind } from './tagged.ts'
 

@@ -1,6 +1,6 @@
 // Encodes the payloads of a lane's frames. Each object shape (list of keys) is sent once; later objects send only
 // values.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { PackedPayload } from './packed-payload.ts'
 import { ShapeCache } from './shape-cache.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'

@@ -1,7 +1,7 @@
 // Decodes a self-contained MessagePack body into payloads.
 import { Unpackr } from 'msgpackr'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { unpack } from './extension.ts'
 import { validateMsgpack } from './validate-msgpack.ts'
 

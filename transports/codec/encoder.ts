@@ -1,11 +1,11 @@
 // Validates payloads on send, and encodes them as a self-contained MessagePack body for storage.
 import { Packr } from 'msgpackr'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { PayloadNormalizer } from './normalize.ts'
 import { pack } from './extension.ts'
 import { plainBytes } from './plain.ts'
 import { tagCollections } from './tag-collections.ts'
-import type { Addressable } from '../../runtime/messaging/envelope.ts'
+import type { Addressable } from '../../runtime/protocol/envelope.ts'
 
 /** Largest scratch buffer kept for the next frame, in bytes. */
 export const scratchKeptMax = 1_048_576

@@ -1,13 +1,13 @@
 // Lossless, human-readable JSON encoding of payloads, including types that JSON lacks. It also runs in browsers.
-import { fromBase64, toBase64 } from '../../runtime/bytes/text-encodings.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { fromBase64, toBase64 } from '../../runtime/base/bytes/text-encodings.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
 import { isTextMark } from '../../runtime/faults/text-mark.ts'
-import { setOwn } from '../../runtime/own-property.ts'
-import { isPath } from '../../runtime/path.ts'
+import { setOwn } from '../../runtime/base/own-property.ts'
+import { isPath } from '../../runtime/contracts/path.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { bytesKinds } from './tagged.ts'
-import type { FaultRecord } from '../../runtime/fault.ts'
+import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { BytesKind } from './tagged.ts'
 
 /** Depth of a value that is written as JSON. It fits a payload of 64 nested Maps, each of which takes three levels. */

@@ -1,9 +1,9 @@
 // The codec's slow path: validates a payload as strict mode does and copies it, tagging each special value.
 import { types } from 'node:util'
 import { keyStep } from '../../runtime/faults/escape.ts'
-import { Fault } from '../../runtime/fault.ts'
-import { isPath } from '../../runtime/path.ts'
-import { findPayloadProblem } from '../../runtime/messaging/payload.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { isPath } from '../../runtime/contracts/path.ts'
+import { findPayloadProblem } from '../../runtime/protocol/payload.ts'
 import { isRef } from '../../runtime/messaging/ref.ts'
 import { PayloadAttachments, payloadBytesMax } from './attachments.ts'
 import { plainBytes, recordKeysMax } from './plain.ts'

@@ -1,5 +1,5 @@
 // Finds the end of an encoded payload and checks its structure, without building its values. Every byte is untrusted.
-import { payloadDepthMax } from '../../runtime/messaging/payload.ts'
+import { payloadDepthMax } from '../../runtime/protocol/payload.ts'
 import { plainBytesMax } from './plain.ts'
 import { operandBytes, shortShape, shortText, smallLast, tokens, valueBytes } from './tokens.ts'
 import type { SourceShape } from './packed-payload.ts'

@@ -1,6 +1,6 @@
 // The codec's fast path: checks in one pass, without copying, that a payload is plain data that round-trips unchanged.
 import { types } from 'node:util'
-import { payloadDepthMax } from '../../runtime/messaging/payload.ts'
+import { payloadDepthMax } from '../../runtime/protocol/payload.ts'
 import { isForbiddenKey } from './tagged.ts'
 
 /** Size limit of the fast path. Each value counts as at least 9 bytes, so this also enforces the limit on values. */

@@ -3,7 +3,7 @@ import { refAt } from '../../runtime/messaging/ref.ts'
 import { BodyReader } from './body-reader.ts'
 import { BodyWriter } from './body-writer.ts'
 import { Encoder } from './encoder.ts'
-import type { Host } from '../../runtime/cell.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 import type { NodeServices } from '../../runtime/contracts/node-services.ts'
 
 export function createRoundTrip(host: Host): NodeServices['roundTrip'] {

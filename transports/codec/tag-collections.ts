@@ -1,7 +1,7 @@
 // The codec's path for stored values with dates, maps, sets or dictionaries. It tags those in one pass, and leaves the plain
 // data around them uncopied. The result encodes to the same bytes as that of the slow path.
 import { types } from 'node:util'
-import { payloadDepthMax, payloadNodesMax } from '../../runtime/messaging/payload.ts'
+import { payloadDepthMax, payloadNodesMax } from '../../runtime/protocol/payload.ts'
 import { recordKeysMax } from './plain.ts'
 import { isForbiddenKey, Tagged, tags } from './tagged.ts'
 

@@ -1,5 +1,5 @@
 // Combines the failed attempts of a dial into one fault.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { isWebSocketText } from './node-address.ts'
 

@@ -1,5 +1,5 @@
 // Dials a node, trying its addresses in order until a stream opens. WebSocket addresses are a concurrent fallback.
-import { expired, within } from '../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../runtime/time/timeout.ts'
 import { addressesMax, dialAddress, fallbackMs, isWebSocket } from './node-address.ts'
 import { addressMsMax, connectionsMax, dialMsMax } from './stack.ts'
 import { claim } from './components.ts'

@@ -1,5 +1,5 @@
 // One request and response between a joining node and a member, on a dedicated TLS socket with size and time limits.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { channelBindingBytes, channelBindingLabel } from './identity/tls-options.ts'
 import type { TLSSocket } from 'node:tls'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'

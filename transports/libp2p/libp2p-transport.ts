@@ -1,5 +1,5 @@
 // The transport between nodes: js-libp2p streams, authenticated and encrypted with the cluster's certificates.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { withTimeout } from './cancellation.ts'
 import { secureConnectionOf } from './secure-connection.ts'
 import {

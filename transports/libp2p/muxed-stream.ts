@@ -1,6 +1,6 @@
 // Adapts a libp2p stream to PeerStream. All sends go through here; backpressure uses only `idle` and
 // `writeBufferLength`.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'

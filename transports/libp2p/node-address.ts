@@ -1,6 +1,6 @@
 // Parses and validates the multiaddrs that this transport supports.
 import { multiaddr } from '@multiformats/multiaddr'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { PeerId } from '../../runtime/contracts/transport.ts'
 

@@ -1,5 +1,5 @@
 // The encrypted connection underneath libp2p's streams, exposing the verified peer and the send buffer.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { WindowUpdates } from './window-updates.ts'
 import type { TLSSocket } from 'node:tls'
 import type { Connection, MessageStream } from '@libp2p/interface'

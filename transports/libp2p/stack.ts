@@ -2,7 +2,7 @@
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { CircuitTransport } from './relay/circuit-transport.ts'
 import { relayServer } from './relay/relay-server.ts'
 import { TlsEncrypter } from './tls/tls-encrypter.ts'

@@ -1,5 +1,5 @@
 // The inbound side of a lane: decodes frames into records and resolves their dictionary ids.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 import { dictionaryCharactersMax, dictionaryTextsMax } from './dictionary.ts'
 import * as record from './record.ts'

@@ -1,7 +1,7 @@
 // Decodes the frames of a link's wires into ordered records, and cuts a wire that delivers a malformed frame.
 import { BodyReader } from '../codec/body-reader.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { LaneReader } from './lane-reader.ts'
 import { LargeMessageSequencer } from './large-messages.ts'
 import * as record from './record.ts'

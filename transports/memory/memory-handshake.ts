@@ -1,5 +1,5 @@
 // Stands in for end-to-end TLS on a stream through relays: both ends send their peer id and check the other's.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { BlockReader, encodeBlock } from '../mesh/tunnels/blocks.ts'
 import { LayeredStream } from '../mesh/tunnels/layered-stream.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'

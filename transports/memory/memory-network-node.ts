@@ -1,6 +1,6 @@
 // The transport of one node in an in-memory network.
-import { Fault } from '../../runtime/fault.ts'
-import { invariant } from '../../runtime/invariant.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { secureInMemory } from './memory-handshake.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'

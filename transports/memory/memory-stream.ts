@@ -1,5 +1,5 @@
 // An in-process stream between two nodes of an in-memory network.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { MemoryPipe } from './memory-stream-pipe.ts'
 import { streamBroken } from '../session/stream-broken.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'

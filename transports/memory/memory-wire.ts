@@ -1,5 +1,5 @@
 // A deterministic wire within one JavaScript thread, used to simulate a multi-threaded node.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { MemoryDirection } from './memory-direction.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'

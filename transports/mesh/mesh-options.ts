@@ -1,5 +1,5 @@
 // Options of the mesh, and their validation.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { meshRelayBytesPerSecondMin } from './tunnels/relay-throttle.ts'
 
 export interface MeshOptions {

@@ -2,14 +2,14 @@
 //
 // It only chooses which stream a session gets. The session retransmits across a switch as it does across any
 // reconnect, so order and delivery do not depend on this layer.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { checkMeshOptions } from './mesh-options.ts'
 import { cheapest, isSamePath, isSimplePath, pathRelaysMax } from './routes/path-policy.ts'
 import { meshRelayBytesPerSecondDefault } from './tunnels/relay-throttle.ts'
 import { proxyOf } from './tunnels/staggered-dial.ts'
 import { RouteTable, routeTickMs } from './routes/route-table.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
-import { pause } from '../../runtime/scheduling/pause.ts'
+import { pause } from '../../runtime/time/pause.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type {
   DialTarget,

@@ -1,6 +1,6 @@
 // Writes routed messages to links as records, forwards or back, or fails them if they cannot be sent.
 import { Ask } from '../../runtime/messaging/ask.ts'
-import { timeoutMsMax } from '../../runtime/messaging/ask-timeout.ts'
+import { timeoutMsMax } from '../../runtime/protocol/ask-timeout.ts'
 import { chainOf, noChain, RemoteOrigin } from '../rpc/remote-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { isNode } from '../link/id-translation.ts'
@@ -9,8 +9,8 @@ import { deadLetterFault, rejectUndeliverable } from '../../runtime/messaging/ro
 import { expandChain, ProxiedAsk, ProxiedOffer } from '../rpc/request-proxy.ts'
 import * as record from '../link/record.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Body, Link, RequestFields } from '../link/link.ts'
 import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
 import type { RoutedMessage } from './routed-message.ts'

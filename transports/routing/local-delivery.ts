@@ -1,14 +1,14 @@
 // Delivers a routed message to a local actor as if it had been sent locally.
 import { checkAskCycle } from '../../runtime/messaging/ask-chain.ts'
-import { closed, detached, ended } from '../../runtime/cell-flags.ts'
+import { closed, detached, ended } from '../../runtime/cell/cell-flags.ts'
 import { kill } from '../../runtime/lifecycle/termination.ts'
 import { requestStop } from '../../runtime/cell/request-stop.ts'
-import { Envelope } from '../../runtime/messaging/envelope.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Envelope } from '../../runtime/protocol/envelope.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { makeOffer } from '../../runtime/messaging/offer.ts'
 import { deadLetterFault, deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
-import { messageName } from '../../runtime/messaging/call-message.ts'
-import type { Cell, Host } from '../../runtime/cell.ts'
+import { messageName } from '../../runtime/protocol/call-message.ts'
+import type { Cell, Host } from '../../runtime/cell/cell.ts'
 import type { RemoteOffer, RoutedMessage } from './routed-message.ts'
 
 /** The local cell at a path, unless it has ended or is captured. */

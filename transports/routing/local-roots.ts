@@ -1,10 +1,10 @@
 // The roots that accept messages in this runtime.
-import { settling } from '../../runtime/cell-flags.ts'
-import { findInAncestors } from '../../runtime/path.ts'
+import { settling } from '../../runtime/cell/cell-flags.ts'
+import { findInAncestors } from '../../runtime/contracts/path.ts'
 import { hostedCell } from './local-delivery.ts'
 import { subtree } from '../../runtime/migration/quiesce.ts'
 import type { Home } from '../link/record.ts'
-import type { Host } from '../../runtime/cell.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 
 export class LocalRoots {
   readonly #host: Host

@@ -2,10 +2,10 @@
 import { makeRemoteOffer } from '../rpc/remote-offer.ts'
 import { Route } from './route.ts'
 import type { Remoting, Watcher } from '../../runtime/contracts/remoting.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
-import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
+import type { Exit } from '../../runtime/protocol/exit.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { RemoteRouterDeps, RemoteRouter } from './remote-router.ts'
 
 export class OutboundHandler implements Remoting {

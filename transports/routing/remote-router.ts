@@ -3,15 +3,15 @@
 // 1. A route uses one link at a time, and leaves it only after its fence is acknowledged or the link is lost.
 // 2. After a receiver returns a message, it returns all later ones for that path on that link, until the fence.
 // 3. A fence waits for no lookup, only for the fence of the next hop.
-import { backoffMs } from '../../runtime/scheduling/backoff.ts'
-import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
+import { backoffMs } from '../../runtime/time/backoff.ts'
+import { Deadline } from '../../runtime/time/timer-queue.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { LinkRegistry } from '../link/links.ts'
 import { LocalRoots } from './local-roots.ts'
 import { RouteTable } from './route-table.ts'
 import { crossesNodeBoundary, isNode } from '../link/id-translation.ts'
 import { deliverLocally } from './local-delivery.ts'
-import { findInAncestors } from '../../runtime/path.ts'
+import { findInAncestors } from '../../runtime/contracts/path.ts'
 import { localSenderOf } from './routed-message.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
 import type { Home } from '../link/record.ts'

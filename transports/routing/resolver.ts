@@ -1,7 +1,7 @@
 // The directory interface that routing uses to locate roots and watch remote actors.
 import type { Watcher } from '../../runtime/contracts/remoting.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
-import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../runtime/protocol/exit.ts'
 import type { Home } from '../link/record.ts'
 
 export interface Resolver {

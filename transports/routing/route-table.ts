@@ -1,6 +1,6 @@
 // A runtime's routes by actor path, with their queues.
 import { Route } from './route.ts'
-import { prefixesOf } from '../../runtime/path.ts'
+import { prefixesOf } from '../../runtime/contracts/path.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { RoutedMessage } from './routed-message.ts'
 

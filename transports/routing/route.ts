@@ -1,5 +1,5 @@
 // The state of the route from this runtime to one remote actor. `RemoteRouter` makes the transitions.
-import type { Deadline } from '../../runtime/scheduling/timer-queue.ts'
+import type { Deadline } from '../../runtime/time/timer-queue.ts'
 import type { Link } from '../link/link.ts'
 import type { Home } from '../link/record.ts'
 import type { RoutedMessage } from './routed-message.ts'

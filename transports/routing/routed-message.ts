@@ -1,9 +1,9 @@
 // A message, offer, stop or kill addressed to a remote actor.
 import { isNode } from '../link/id-translation.ts'
 import { nodeTagMask, workerTagMask } from '../link/record.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Link } from '../link/link.ts'
 
 /** Where a message came from, if another runtime sent it. */

@@ -1,6 +1,6 @@
 // Waits for the messages of actors that are about to leave this runtime, so that they cannot overtake them later.
 import { localSenderOf } from './routed-message.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
 import type { RemoteRouter, SendObserver } from './remote-router.ts'
 import type { Route } from './route.ts'
 import type { RoutedMessage } from './routed-message.ts'

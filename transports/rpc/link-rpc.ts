@@ -1,5 +1,5 @@
 // Handles the records that are addressed to the runtime itself: RPC calls and one-way control messages.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import * as record from '../link/record.ts'
 import type { InboundRecord } from '../link/lane-reader.ts'
 import type { Link } from '../link/link.ts'

@@ -1,9 +1,9 @@
 // Offers a message to a remote actor and waits until its mailbox accepts it.
-import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { Deadline } from '../../runtime/time/timer-queue.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { deadLetterFault } from '../../runtime/messaging/router.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
-import type { Host } from '../../runtime/cell.ts'
+import type { Envelope } from '../../runtime/protocol/envelope.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
 import type { ReplyTable } from './reply-table.ts'
 import type { RemoteOffer } from '../routing/routed-message.ts'
 

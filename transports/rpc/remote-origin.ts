@@ -1,9 +1,9 @@
 // The reply target of an ask whose caller is in another runtime.
 import { Ask } from '../../runtime/messaging/ask.ts'
 import { extendsBelowMs } from '../../runtime/messaging/ask-extension.ts'
-import type { Operation } from '../../runtime/diagnostics/operations.ts'
-import type { Envelope, Origin } from '../../runtime/messaging/envelope.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Operation } from '../../runtime/cell/diagnostics/operations.ts'
+import type { Envelope, Origin } from '../../runtime/protocol/envelope.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 
 /** Identifies a remote ask and its deadline. */
 export interface RemoteAsk {

@@ -1,6 +1,6 @@
 // A runtime's pending requests, by request id.
 import { isNode } from '../link/id-translation.ts'
-import type { Operation } from '../../runtime/diagnostics/operations.ts'
+import type { Operation } from '../../runtime/cell/diagnostics/operations.ts'
 import type { Ask } from '../../runtime/messaging/ask.ts'
 
 /** Maximum pending requests per runtime. */

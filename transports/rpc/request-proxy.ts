@@ -1,9 +1,9 @@
 // Proxies requests that enter or leave this node: the main thread sends them under its own id and relays the reply.
 import { remoteChainMax } from './remote-origin.ts'
 import { offerGraceMsMax } from './remote-offer.ts'
-import type { Operation } from '../../runtime/diagnostics/operations.ts'
+import type { Operation } from '../../runtime/cell/diagnostics/operations.ts'
 import type { RemoteOrigin } from './remote-origin.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ReplyTable, PendingRequest } from './reply-table.ts'
 import type { RemoteOffer } from '../routing/routed-message.ts'

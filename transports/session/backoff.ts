@@ -1,5 +1,5 @@
 // Exponential backoff with jitter for reconnecting.
-import { backoffMs } from '../../runtime/scheduling/backoff.ts'
+import { backoffMs } from '../../runtime/time/backoff.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
 /** Initial and maximum delay. */

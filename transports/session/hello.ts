@@ -1,6 +1,6 @@
 // The first packet on a stream, which lets a session resume where its previous stream broke.
-import { ByteReader } from '../../runtime/bytes/byte-reader.ts'
-import { ByteWriter } from '../../runtime/bytes/byte-writer.ts'
+import { ByteReader } from '../../runtime/base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../runtime/base/bytes/byte-writer.ts'
 import { kinds, controlPacket, controlPacketBytesMax } from './packet.ts'
 
 /** Size limit of the application's greeting. */

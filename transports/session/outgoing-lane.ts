@@ -1,6 +1,6 @@
 // The sending side of a session lane: splits frames into numbered segments, retains them until acknowledged, and tracks
 // credit.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 import { headerOf, writeHeader } from './frame-header.ts'
 import { FrameSource } from './frame-source.ts'

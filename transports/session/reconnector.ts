@@ -1,5 +1,5 @@
 // Keeps a session connected: dials, reconnects with backoff, and switches to a better stream without a pause.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { redialMs, redialMsBounds } from './backoff.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { Random } from '../../runtime/contracts/random.ts'

@@ -1,6 +1,6 @@
 // Session options and event callbacks.
 import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { Fault } from '../../runtime/fault.ts'
+import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { PeerId, PeerStream } from '../../runtime/contracts/transport.ts'
 import type { Lane } from '../../runtime/contracts/wire.ts'

@@ -1,5 +1,5 @@
 // Runs the session protocol on one stream: dispatches packets and enforces the hello and read timeouts.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { decodeHello } from './hello.ts'
 import { acknowledgementOf, codeOf, kinds, preamble, refuse } from './packet.ts'
 import { PacketReader } from './packet-reader.ts'

@@ -1,5 +1,5 @@
 // The fault with which a session's stream ends.
-import { Fault } from '../../runtime/fault.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import type { PeerStream } from '../../runtime/contracts/transport.ts'
 
 export function streamBroken({ peer, address }: PeerStream, reason: string, cause?: Error): Fault {

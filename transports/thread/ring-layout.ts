@@ -7,7 +7,7 @@
 // Positions only grow, modulo 2^32, and their low bits are the offset. Each word has a single writer, except `sleeping`
 // and `wants`, which one side sets and either clears with an exchange. Atomics are sequentially consistent, so if both
 // sides store and then load, at least one sees the other's store.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 
 /** Ring size per direction. */

@@ -1,5 +1,5 @@
 // A wire between two threads: a shared-memory ring per direction, and a MessagePort for wake-ups.
-import { invariant } from '../../runtime/invariant.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 import { RingReader } from './ring-reader.ts'
 import { RingWriter } from './ring-writer.ts'

@@ -20,11 +20,11 @@ import {
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
-import { ClassCourse } from './class-course.tsx'
+import { ClassCourse } from './classes/class-course.tsx'
 import { plainError } from './code-editor.tsx'
-import { LessonEditor } from './lesson-editor.tsx'
-import { useLessonTitles } from './lesson-titles.ts'
-import { PupilDialog } from './pupil-dialog.tsx'
+import { LessonEditor } from './classes/lesson-editor.tsx'
+import { useLessonTitles } from './classes/lesson-titles.ts'
+import { PupilDialog } from './classes/pupil-dialog.tsx'
 import type { ReactNode } from 'react'
 import type { ClassSummary } from '../commands/class-commands.ts'
 import type { LearnerProgress } from '../world/classes.ts'

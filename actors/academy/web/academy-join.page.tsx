@@ -14,7 +14,7 @@ import {
   useSession,
   useUrlState,
 } from 'troupe/inspector'
-import { JoinClass, keepInvitation } from './join-class.tsx'
+import { JoinClass, keepInvitation } from './classes/join-class.tsx'
 import type { ReactNode } from 'react'
 
 async function register({ name, password, code }: Record<string, string>): Promise<void> {

@@ -2,7 +2,7 @@
 import './academy.css'
 import { Page, Tabs, t, useCommand, useSession } from 'troupe/inspector'
 import { Build } from './build.tsx'
-import { useInvitation } from './join-class.tsx'
+import { useInvitation } from './classes/join-class.tsx'
 import { Learn } from './learn.tsx'
 import { Nodes } from './nodes.tsx'
 import { Play } from './play.tsx'

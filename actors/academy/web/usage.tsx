@@ -14,7 +14,7 @@ import {
   t,
   useCommand,
 } from 'troupe/inspector'
-import { useLessonTitles } from './lesson-titles.ts'
+import { useLessonTitles } from './classes/lesson-titles.ts'
 import { memoText } from './statement-text.ts'
 import type { ReactNode } from 'react'
 import type { Statement } from '../commands/account-commands.ts'

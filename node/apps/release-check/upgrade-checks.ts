@@ -1,10 +1,10 @@
 // Finds the mistakes in an `upgrade` that give a wrong state without an error.
 import { isDeepStrictEqual } from 'node:util'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { appliedTo, commitOf, journalSource } from '../../../runtime/durable/state/replay.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { patchedState } from '../../../runtime/durable/state/patches/apply.ts'
-import { isPlainObject } from '../../../runtime/predicates.ts'
+import { isPlainObject } from '../../../runtime/base/predicates.ts'
 import type { Commit, JournalEvent } from '../../../runtime/contracts/commit.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { StoredActor } from '../../../runtime/durable/state/replay.ts'

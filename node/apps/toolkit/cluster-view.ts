@@ -1,6 +1,6 @@
 // What an app may know and change about its cluster. A standalone node appears as a cluster of one.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { exposuresOf } from './exposures.ts'
 import type { Exposure } from './exposures.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'

@@ -1,6 +1,6 @@
 // Finds the untrusted members that may send messages to an app's entities or singletons.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 

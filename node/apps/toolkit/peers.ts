@@ -1,7 +1,7 @@
 // Calls between the instances of one app on the trusted nodes, including this one.
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { TrustedPeers } from '../../cluster/authorization/trusted-peers.ts'
 
 /** The signal aborts when the app stops, or when the caller of `run` cancels. */

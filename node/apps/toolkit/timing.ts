@@ -1,10 +1,10 @@
 // Periodic work, timeouts and retries for code that runs outside actors.
 import { AppClock } from '../../platform/app-clock.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
-import type { Log, RetryOptions } from '../../../runtime/actor.ts'
+import type { Log, RetryOptions } from '../../../runtime/definitions/actor.ts'
 
 /** The `retry` option of an ask, for any idempotent request. @throws {Fault} a permanent fault · `service-unavailable` */
 export function withRetry<T>(request: () => Promise<T>, options: RetryOptions = {}): Promise<T> {

@@ -1,6 +1,6 @@
 // The messages between `troupe dev` and the processes that each run one version of the app.
 import type { AddressInfo } from 'node:net'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { ConfigFlags } from '../../service/configuration.ts'
 import type { DebugAddress } from './debug-address.ts'
 

@@ -1,5 +1,5 @@
 // Replaces the running version of an app, and keeps it if the new one does not load or start.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Version } from './version.ts'
 import type { FileWatcher } from './file-watcher.ts'
 import type { ForwardingPort } from '../../server/http/forwarding-port.ts'

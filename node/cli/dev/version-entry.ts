@@ -1,8 +1,8 @@
 // The process of one version under `troupe dev`. It imports Troupe in advance, and the app when it is told to.
 import { enableCompileCache } from 'node:module'
 import { inspect } from 'node:util'
-import { Fault } from '../../../runtime/fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { Listener } from '../../server/http/listener.ts'
 import { familyModule } from '../../platform/modules/families.ts'
 import { onImportedFile } from '../../platform/modules/imported-files.ts'

@@ -1,6 +1,6 @@
 // The parent's handle on the process of one version of the app.
 import { fork } from 'node:child_process'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { withoutInspect } from './debug-address.ts'
 import { Programs } from '../../platform/resources/orphaned-programs.ts'
 import type { ChildProcess } from 'node:child_process'

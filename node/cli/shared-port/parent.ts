@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { join, resolve } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { localEndMsMax } from '../../cluster/local/local-process.ts'
 import { envelope } from '../../commands/framework/format/envelope.ts'
 import { ForwardingPort } from '../../server/http/forwarding-port.ts'

@@ -1,6 +1,6 @@
 // Transfers the files of a chat that are too large for a message or for the agent's view.
-import { fromBase64 } from '../../../runtime/bytes/text-encodings.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { fromBase64 } from '../../../runtime/base/bytes/text-encodings.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Turn } from './chat-parts.ts'
 
 interface Conversation {

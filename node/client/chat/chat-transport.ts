@@ -1,5 +1,5 @@
 // Connects the AI SDK's `useChat` to an agent. It derives each answer's stream from the watched view.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { encoder } from './chat-chunks.ts'
 import { downloader, newId, uploadLarge, withAttachments } from './chat-files.ts'
 import { displayOf, isOpen, messagesOf } from './chat-parts.ts'

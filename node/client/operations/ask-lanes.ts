@@ -3,11 +3,11 @@
 // Each attempt names the unanswered ask before it, and the receiver refuses an attempt that has overtaken that ask; see
 // `runtime/durable/keys/ask-order.ts`. So an ask never waits for a reply. It waits only until the ask before it has been
 // sent again, which spares that refusal.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { pathOf } from '../message-path.ts'
 import { requestCancelled } from '../service-urls.ts'
-import type { AskOrder } from '../../../runtime/messaging/call-message.ts'
+import type { AskOrder } from '../../../runtime/protocol/call-message.ts'
 import type { Platform } from '../platform.ts'
 import type { MessageRequest } from '../protocol.ts'
 

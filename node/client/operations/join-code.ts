@@ -2,7 +2,7 @@
 //
 // After a change of login, a client does not know yet whether its user is the same. So it offers the code in its owner's
 // name. The server refuses that for anybody else before the room sees it, and the client then joins without the code.
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Author } from './author.ts'
 
 export class JoinCode {

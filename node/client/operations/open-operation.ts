@@ -1,5 +1,5 @@
 // What all operations of a client share: their frame, their caller, and another attempt with a newer token.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Author } from './author.ts'
 import type { SeatMove } from './seat-move.ts'
 import type { CookieLogin } from '../cookie-login.ts'

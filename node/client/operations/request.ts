@@ -1,5 +1,5 @@
 // A call, a message or a stream. It could take effect twice, so it is sent again only if it has not started.
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import { pathOf } from '../message-path.ts'
 import { OpenOperation } from './open-operation.ts'
 import type { Carrier, Receiver, SocketLoss } from './open-operation.ts'

@@ -1,5 +1,5 @@
 // A presence. Once a room has admitted it, it moves without a gap, and reports any other interruption.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { pathOf } from '../message-path.ts'
 import { SeatMove } from './seat-move.ts'
 import { isPassing, Watch } from './watch.ts'

@@ -1,5 +1,5 @@
 // A subscription to a topic. During a move, both sockets carry it.
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import { TopicOverlap } from './topic-overlap.ts'
 import { Watch } from './watch.ts'
 import type { PreviousSocket } from '../previous-socket.ts'

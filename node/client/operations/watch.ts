@@ -1,7 +1,7 @@
 // A watch or a feed. It starts again after a move, a reconnection or an outage.
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
-import type { Fault } from '../../../runtime/fault.ts'
-import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
+import { mayRetry } from '../../../runtime/protocol/outage.ts'
 import { OpenOperation } from './open-operation.ts'
 import type { Carrier, Receiver, SocketLoss } from './open-operation.ts'
 import type { PreviousSocket } from '../previous-socket.ts'

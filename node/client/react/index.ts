@@ -24,12 +24,12 @@ import type {
 } from '../app-types.ts'
 import type { Client } from '../client.ts'
 import type { ClientStatus } from '../connection.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { InitialValue } from '../initial-value.ts'
 import type { JoinCode } from '../operations/join-code.ts'
 import type { LiveState } from '../live.ts'
 import type { Presence, PresenceOptions, PresentClient, Seat } from '../presence.ts'
-import type { AnyProtocol } from '../../../runtime/actor.ts'
+import type { AnyProtocol } from '../../../runtime/definitions/actor.ts'
 
 type AnyClient = Pick<Client, 'untyped'>
 

@@ -5,7 +5,7 @@
 // into one render. So a suspect hook first closes its watch, and probes: it renders once more after the page has been
 // quiet. If the arguments have changed even then, it fails. Otherwise it continues.
 import { useEffect, useState } from 'react'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { differingField } from './compared-values.ts'
 
 /** Results in a row whose render has changed the arguments. */

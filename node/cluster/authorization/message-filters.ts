@@ -1,13 +1,13 @@
 // Lets apps allow or deny each message that this node receives from another node.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { ackName, onceName, reliableName } from '../../../runtime/durable/system-messages.ts'
-import { callName, isControl } from '../../../runtime/messaging/call-message.ts'
+import { ackName, onceName, reliableName } from '../../../runtime/protocol/system-messages.ts'
+import { callName, isControl } from '../../../runtime/protocol/call-message.ts'
 import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
-import { stepName } from '../../../runtime/durable/transaction/protocol.ts'
+import { stepName } from '../../../runtime/protocol/transaction-messages.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
-import type { Message } from '../../../runtime/messaging/call-message.ts'
+import type { Message } from '../../../runtime/protocol/call-message.ts'
 import type { InboundFilter } from '../../../transports/routing/inbound.ts'
 
 export interface SendingNode {

@@ -1,6 +1,6 @@
 // Calls between the apps of trusted nodes. Unlike actor messages, operators and untrusted nodes cannot send or trace them.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { PeerCalls } from '../peer-calls/peer-calls.ts'

@@ -1,5 +1,5 @@
 // Serves a node's journal to cluster-wide event readers.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { actorSeq, changesFrom, hasCommit, readCommitted } from './committed-records.ts'
 import { RecentCommits } from './recent-commits.ts'
 import { definePeerCall } from '../peer-calls/peer-call.ts'

@@ -1,7 +1,7 @@
 // What live data and cluster-wide event readers ask of a node: which actors have changed, and their records once these
 // can no longer be lost. Sequence numbers are without a replica's offset, so they mean the same on every node.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
 import { typeIn } from '../mirrors/commit-status/commit-reads.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'

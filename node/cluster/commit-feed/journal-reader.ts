@@ -1,5 +1,5 @@
 // Reads journal records one page at a time, on demand, and waits for appends at the tip.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { FeedPage, Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
 

@@ -1,5 +1,5 @@
 // The public API for named leases and replicated settings.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import type { Lease } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { CouncilClient } from './council-client.ts'
 

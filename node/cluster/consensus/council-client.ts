@@ -1,7 +1,7 @@
 // Runs this node's council replica and exposes the replicated state and proposals.
 import { AppliedIndex } from './applied-index.ts'
 import { StateReplica } from './state-replica.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { isTrustedKind, mayPropose } from './proposal-authorization.ts'
 import { Proposals } from './proposals.ts'
 import { voterIdOf } from './voter-id.ts'

@@ -4,7 +4,7 @@ import {
   openJournals,
   hasFloor,
   setRedundancy,
-} from '../../../runtime/cluster/state/redundancy.ts'
+} from '../../../runtime/cluster/state/replicas/redundancy.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import type { CouncilClient } from './council-client.ts'
 

@@ -1,6 +1,6 @@
 // Submits cluster state commands to the council and decodes the results.
 import { decodeResult, encodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { notMember, refusalFault } from './refusal-fault.ts'
 import type { Council } from '../../../runtime/cluster/council/council.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'

@@ -1,6 +1,6 @@
 // Converts a rejected council command into a fault.
 import type { RefusalCode } from '../../../runtime/cluster/commands/result.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { HomeSite } from '../../../runtime/cluster/state/home.ts'
 
 const hints: Readonly<Partial<Record<RefusalCode, string>>> = {

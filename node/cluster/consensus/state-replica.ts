@@ -7,7 +7,7 @@ import {
   refusedCommand,
 } from '../../../runtime/cluster/commands/command-codec.ts'
 import { restoreState, snapshotState } from '../../../runtime/cluster/state/state-snapshot.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { supportedClusterVersion } from '../../../runtime/cluster/state/cluster-version.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'

@@ -5,7 +5,7 @@ import {
 } from '../../../runtime/cluster/placement/next-voter-change.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { voterIdOf } from './voter-id.ts'
-import { hasFloor } from '../../../runtime/cluster/state/redundancy.ts'
+import { hasFloor } from '../../../runtime/cluster/state/replicas/redundancy.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Council } from '../../../runtime/cluster/council/council.ts'

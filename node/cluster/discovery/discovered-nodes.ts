@@ -1,5 +1,5 @@
 // A bounded cache of nodes discovered on the local network. Announcements are unauthenticated.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 import type { DialTarget, PeerId } from '../../../runtime/contracts/transport.ts'
 
 export const discoveredNodesMax = 64

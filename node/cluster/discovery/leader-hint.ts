@@ -1,6 +1,6 @@
 // Encodes the leader's address for a joining node, whose seed may not be the leader.
 import { addressesMax } from '../../../runtime/cluster/state/member.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
 import type { DialTarget } from '../../../runtime/contracts/transport.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 

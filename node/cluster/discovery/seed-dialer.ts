@@ -1,6 +1,6 @@
 // Dials seeds and known peers with backoff until this node is connected to its cluster.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { redialMs } from '../../../transports/session/backoff.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'

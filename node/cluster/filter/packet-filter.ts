@@ -1,6 +1,6 @@
 // The optional packet filter: keeps the kernel's table in step with the members and the blocked sources.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { parseNetwork } from './ip-network.ts'
 import type { IpNetwork } from './ip-network.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'

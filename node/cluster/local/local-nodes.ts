@@ -1,7 +1,7 @@
 // Runs a development cluster on this machine, one process per node. Used by `troupe up`.
-import { toHex } from '../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../runtime/base/bytes/text-encodings.ts'
 import { checkLocalName, LocalTrust, passphraseFileIn } from './local-trust.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { LocalProcess } from './local-process.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'

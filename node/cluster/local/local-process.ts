@@ -1,9 +1,9 @@
 // Runs one node as a child process that never outlives this process.
 import { fileURLToPath } from 'node:url'
 import { spawn } from 'node:child_process'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
-import { missingMemorySettings } from '../../platform/memory-defaults.ts'
+import { missingMemorySettings } from '../../platform/memory/memory-defaults.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Socket } from 'node:net'

@@ -1,6 +1,6 @@
 // Creates keys and certificates for a local cluster, in one subfolder per node.
 import { connectToJoinServer } from '../trust/join/join-client.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { foundCluster, joinCluster, makeToken } from '../trust/trust-commands.ts'
 import { AdvertisedAddresses } from '../discovery/advertised-addresses.ts'
 import { passphraseFrom } from '../trust/passphrase.ts'

@@ -1,6 +1,6 @@
 // Checks that this node reaches the members that host actors, and decides which side of a partition yields.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { StoreLease } from '../../../runtime/cluster/council/council.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'

@@ -1,6 +1,6 @@
 // Serializes failure-detector messages for the signal lane, with compact encodings for the frequent ones.
-import { ByteReader } from '../../../runtime/bytes/byte-reader.ts'
-import { ByteWriter } from '../../../runtime/bytes/byte-writer.ts'
+import { ByteReader } from '../../../runtime/base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../../runtime/base/bytes/byte-writer.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { readFailureMessage } from '../../../runtime/cluster/failure/read-failure-message.ts'

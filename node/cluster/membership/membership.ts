@@ -1,6 +1,6 @@
 // Proposes this process's join, up and leave commands, with retries and timeouts.
-import { Fault } from '../../../runtime/fault.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { refusalFault } from '../consensus/refusal-fault.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

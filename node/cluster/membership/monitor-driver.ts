@@ -1,5 +1,5 @@
 // Connects the failure monitor to the council and the network: heartbeats, lease changes and member removal.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import { FailureCodec } from './failure-codec.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { FailureMonitor } from '../../../runtime/cluster/failure/failure-monitor.ts'

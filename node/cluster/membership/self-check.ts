@@ -1,5 +1,5 @@
 // Gathers the reasons why this node cannot host actors: its disks and its connections.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isOpen, isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
 import { beatEveryMs, leaseMsDefault, leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
 import { mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'

@@ -10,7 +10,7 @@
 import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
 import { isOpen, isTrusted, isVisitor, keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { sickLeaseName } from '../../../runtime/cluster/state/sick-member.ts'
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../runtime/time/timeout.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { moveFailoverRoots } from '../moves/drain.ts'
 import { leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'

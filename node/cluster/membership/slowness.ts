@@ -1,5 +1,5 @@
 // Measures whether this node is slow: its main thread pauses or lags, or its disk, database or network is slow.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import { isTooFarToLead } from '../../../runtime/cluster/failure/timing.ts'
 import { describeSlowLink } from './slow-link.ts'
 import type { SlowLink } from './slow-link.ts'

@@ -1,7 +1,7 @@
 // Records the roots that a visitor has spawned, which are all that it may stop or take away when it leaves.
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import { pause } from '../../../runtime/time/pause.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 
 const stopPollMs = 20

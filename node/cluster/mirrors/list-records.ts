@@ -1,6 +1,6 @@
 // Lists the actors of a root or shard that have records in the local journal.
 import { headsBelow } from '../../journal/heads-below.ts'
-import { shardIn } from '../../../runtime/cluster/state/replica-set.ts'
+import { shardIn } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { ReplicationContext } from './replication-context.ts'
 
 const pageIdsMax = 1_024

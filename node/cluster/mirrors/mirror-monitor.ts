@@ -1,7 +1,7 @@
 // Detects peers whose replication stalls, and proposes replacements for this node's mirrors.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import { nextMirrors, mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
-import { redundancyOf } from '../../../runtime/cluster/state/redundancy.ts'
+import { redundancyOf } from '../../../runtime/cluster/state/replicas/redundancy.ts'
 import { isRetired } from '../../../runtime/cluster/state/kept-drain.ts'
 import { leaseMsDefault } from '../../../runtime/cluster/failure/timing.ts'
 import { leaseMsOf } from '../../../runtime/cluster/state/member.ts'

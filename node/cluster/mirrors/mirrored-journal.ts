@@ -1,5 +1,5 @@
 // A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { PendingAppends } from '../../journal/pending-appends.ts'
 import { UncommittedRecords } from './commit-status/uncommitted-records.ts'
 import type {
@@ -13,7 +13,7 @@ import type {
   RecentRecord,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
-import type { FaultCode } from '../../../runtime/fault.ts'
+import type { FaultCode } from '../../../runtime/faults/fault.ts'
 
 type Done = (fault: Fault | undefined) => void
 export type Take = (records: readonly JournalRecord[]) => void

@@ -1,7 +1,7 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Erasures } from './erasure/erasures.ts'
 import { isReadable } from './failover/damaged-copies.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { mirrorsMax } from '../../../runtime/cluster/state/member.ts'
 import { MirroredJournal } from './mirrored-journal.ts'
 import { Mirrors, mirrorsDefault } from './mirrors.ts'

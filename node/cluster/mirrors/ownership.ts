@@ -1,11 +1,11 @@
 // Maps an actor to its unit of replication, a root or a shard, and derives the unit's owner and epochs.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isMirrored } from '../../../runtime/cluster/state/home.ts'
-import { shardIn, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { shardIn, shardKey, writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
-import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
-import { heldNodesOf, openMembersOf } from '../../../runtime/cluster/state/held-placement.ts'
-import { prefixesOf } from '../../../runtime/path.ts'
+import { threadEpochs } from '../../hosting/directory/cluster-directory.ts'
+import { heldNodesOf, openMembersOf } from '../../../runtime/cluster/state/replicas/held-placement.ts'
+import { prefixesOf } from '../../../runtime/contracts/path.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 
 export interface Unit {

@@ -7,8 +7,8 @@
 //
 // Each `Opening` counts its own acknowledgements, so a response to an earlier opening never confirms a record.
 import { hasDiverged, isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import type { ResumePoint } from './resume-point.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

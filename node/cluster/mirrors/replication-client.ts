@@ -1,5 +1,5 @@
 // Sends replication requests to one peer, with batching and a bounded in-flight window.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Group, recordLength, tagsLength } from '../../journal/log/group.ts'
 import { encodeReplicationMessage, namesPerMessageMax } from './replication-protocol.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'

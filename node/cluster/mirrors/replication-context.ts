@@ -2,7 +2,7 @@
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { MirroredJournal } from './mirrored-journal.ts'
 import type { Ownership, OwnershipDeps } from './ownership.ts'

@@ -10,12 +10,12 @@ import {
   uint,
   fromBytes,
   toBytes,
-} from '../../../runtime/bytes/schema.ts'
+} from '../../../runtime/base/bytes/schema.ts'
 import { isJournalId, journalIdBytesMax } from '../../../runtime/durable/keys/key-archive.ts'
 import { path } from '../../../runtime/cluster/state/field-schemas.ts'
 import { frameBytesMax } from '../../journal/log/layout.ts'
 import type { HomeMark } from '../../../runtime/cluster/commands/command.ts'
-import type { BinarySchema } from '../../../runtime/bytes/schema.ts'
+import type { BinarySchema } from '../../../runtime/base/bytes/schema.ts'
 
 const format = 1
 const journalId = ascii(journalIdBytesMax, isJournalId, 'a path')

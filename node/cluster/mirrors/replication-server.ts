@@ -2,7 +2,7 @@
 import { isReadable } from './failover/damaged-copies.ts'
 import { checkFrame, frameHeadAt, readRecords } from '../../journal/log/frame.ts'
 import { closingEpoch } from './replication-protocol.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { largeRecordBytes } from '../../../runtime/durable/writes/write-budget.ts'
 import type {
   ReplicationResponse,

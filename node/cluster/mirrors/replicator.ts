@@ -2,7 +2,7 @@
 import { ReplicaProgress } from './replica-progress.ts'
 import { ReplicationClient } from './replication-client.ts'
 import { closingEpoch } from './replication-protocol.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
 import type { ReplicationResponse } from './replication-protocol.ts'
 import type { ReplicaProgressDeps, ReplicateOptions, Sent, Settle } from './replica-progress.ts'

@@ -1,5 +1,5 @@
 // Transfers an actor's records to another node, with a timeout on lack of progress.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Replicator } from './replicator.ts'
 

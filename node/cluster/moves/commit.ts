@@ -1,6 +1,6 @@
 // Commits a node move with a compare-and-swap in the council, retrying until the outcome is known.
-import type { Fault } from '../../../runtime/fault.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { refusalFault } from '../consensus/refusal-fault.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

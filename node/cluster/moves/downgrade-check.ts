@@ -1,6 +1,6 @@
 // Checks that a root can move to older code: each definition that is older on the target needs a `downgrade`.
 import { definitionName, hosting, versionIn } from '../../../runtime/cluster/placement/hosting.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 
 /** The target's older versions, by definition name. */

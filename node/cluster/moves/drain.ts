@@ -2,7 +2,7 @@
 import { failsOver } from '../../../runtime/cluster/state/home.ts'
 import { planDrain } from '../../../runtime/cluster/placement/drain-plan.ts'
 import { decodeSpawnSpec } from '../roots/spawn-spec.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { DrainPlanOptions } from '../../../runtime/cluster/placement/drain-plan.ts'
 import type { MoveAllOptions, MoveEnd, NodeMoves, MoveTarget } from './moves.ts'

@@ -1,10 +1,10 @@
 // Messages of the node move protocol. Input is validated here or at the point of use.
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
-import { isPath } from '../../../runtime/path.ts'
-import { isCount } from '../../../runtime/predicates.ts'
+import { isPath } from '../../../runtime/contracts/path.ts'
+import { isCount } from '../../../runtime/base/predicates.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
-import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** Maximum distinct definitions in a subtree. */
 export const treeDefinitionsMax: number = batchMax * 8

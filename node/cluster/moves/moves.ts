@@ -1,6 +1,6 @@
 // The API for moving roots between nodes. Any node can request a move.
 import { MoveRequests } from './move-requests.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { observeMove } from './observe-move.ts'
 import { InboundMoves } from './inbound.ts'
 import { ThreadHandoff } from './thread-handoff.ts'
@@ -9,8 +9,8 @@ import { MoveHandler } from './move-handler.ts'
 import { mapConcurrent } from './map-concurrent.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
 import { moveCancelled } from '../../hosting/root-moves/root-move.ts'
-import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
-import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import { threadEpochs } from '../../hosting/directory/cluster-directory.ts'
+import { withTimeout } from '../../../runtime/time/timeout.ts'
 import {
   anonymousRootsCall,
   awaitLandingCall,

@@ -1,5 +1,5 @@
 // Recognizes the actors that serve one node's own sockets and callbacks. They end with those, so a drain leaves them.
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 
 /** The definition of the actor that calls a topic's listener. */
 export const topicListenerName = 'topic-listener'

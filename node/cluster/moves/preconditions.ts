@@ -1,6 +1,6 @@
 // Preconditions of a node move that the source can check without contacting the target.
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { hosting, versionIn, definitionName } from '../../../runtime/cluster/placement/hosting.ts'
 import {
   acceptsRequestedRoots,

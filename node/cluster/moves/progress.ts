@@ -1,5 +1,5 @@
 // Tracks a move's progress and lets the requester cancel it until it commits.
-import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../runtime/time/timeout.ts'
 import { moveCancelled } from '../../hosting/root-moves/root-move.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 
 export interface SerializedSubtree {

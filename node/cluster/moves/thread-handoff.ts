@@ -1,10 +1,10 @@
 // Hands an incoming root from the main thread, which does the networking, to its worker thread.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { pauseSubtree, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
-import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
+import type { HomeEntry } from '../../hosting/directory/home-table.ts'
 
 /** Handoff faults retained until the source fetches them, which a live source does immediately. */
 export const strandedKeptMax = 256

@@ -1,9 +1,9 @@
 // Samples the rates of messages sent to remote roots and handled by local ones.
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import { ratesOf } from '../../hosting/threads/placement/root-rates.ts'
-import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
+import { pause } from '../../../runtime/time/pause.ts'
+import { ratesOf } from '../../hosting/thread-placement/root-rates.ts'
+import type { ThreadCoordinator } from '../../hosting/thread-coordinator.ts'
 import type { Rates, TrafficSample } from '../../../runtime/cluster/placement/affinity-plan.ts'
-import type { ThreadLoadSample } from '../../hosting/threads/placement/root-rates.ts'
+import type { ThreadLoadSample } from '../../hosting/thread-placement/root-rates.ts'
 
 /** Maximum sampling period. */
 export const trafficSampleMsMax = 60_000

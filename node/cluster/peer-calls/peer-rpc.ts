@@ -1,5 +1,5 @@
 // Wires up the RPC service that this node offers to its peers, and counts rejected requests.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { SenderAuthorization } from '../authorization/sender-authorization.ts'
 import { PeerRpcHandler } from './peer-rpc-handler.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'

@@ -3,7 +3,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Link } from '../../../transports/link/link.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { NodeDirectory } from '../../hosting/threads/directory/node-directory.ts'
+import type { NodeDirectory } from '../../hosting/directory/node-directory.ts'
 import type { Endpoint } from '../../hosting/threads/endpoint.ts'
 import type { PeerConnection } from './peer-connection.ts'
 

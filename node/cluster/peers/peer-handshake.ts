@@ -1,9 +1,9 @@
 // The peer handshake: two nodes exchange process identities on a dedicated stream.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { versions } from '../../../transports/session/packet.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
-import { exchange } from './exchange.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
+import { exchange } from '../trust/exchange.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 

@@ -1,6 +1,6 @@
 // The peer network: discovers and connects to other nodes and dispatches their control messages.
 import { RelayUpgrade } from './relay-upgrade.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { DiscoveredNodes } from '../discovery/discovered-nodes.ts'
 import { joinMsMax } from '../membership/membership.ts'
 import { Mesh } from '../../../transports/mesh/mesh.ts'

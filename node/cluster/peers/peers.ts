@@ -1,5 +1,5 @@
 // Manages connections to other nodes, members or not: handshakes, dials and incoming streams.
-import { ReceiveBuffer } from './exchange.ts'
+import { ReceiveBuffer } from '../trust/exchange.ts'
 import { decodeJoinFrame, encodeJoinFrame } from '../trust/join/join-framing.ts'
 import { acceptHandshake, peerHelloBytesMax, isHelloPrefix, initiateHandshake } from './peer-handshake.ts'
 import { isBulk, remoteProcessOf, PeerConnection, processName, sessionName } from './peer-connection.ts'

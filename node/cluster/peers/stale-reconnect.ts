@@ -1,5 +1,5 @@
 // Reconnects to unresponsive peers without waiting for the current stream to time out.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Reconnector } from '../../../transports/session/reconnector.ts'
 

@@ -1,9 +1,9 @@
 // Control requests: one request and response per stream, between certified peers, without membership or a quorum.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { sendJoinRequest } from '../trust/join/join-framing.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DialTarget, PeerStream, Transport } from '../../../runtime/contracts/transport.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** Size limit of a control response. */
 export const controlResponseBytesMax = 8_388_608

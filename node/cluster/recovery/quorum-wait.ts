@@ -1,5 +1,5 @@
 // Reports which nodes a starting node is waiting for.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { quorumOf } from '../../../runtime/cluster/raft/raft-state.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import type { AddressBook } from '../discovery/address-book.ts'

@@ -4,7 +4,7 @@ import { encodeCommand } from '../../../runtime/cluster/commands/command-codec.t
 import { Replica } from '../../../runtime/cluster/council/replica.ts'
 import { restoreState, snapshotState } from '../../../runtime/cluster/state/state-snapshot.ts'
 import { StateReplica } from '../consensus/state-replica.ts'
-import { hasFloor, setRedundancy } from '../../../runtime/cluster/state/redundancy.ts'
+import { hasFloor, setRedundancy } from '../../../runtime/cluster/state/replicas/redundancy.ts'
 import type { CouncilStorage } from '../../../runtime/cluster/council/council.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { Stored } from '../../../runtime/cluster/council/log-frame.ts'

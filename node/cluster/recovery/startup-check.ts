@@ -1,5 +1,5 @@
 // Checks a starting node's council log, so that a restored folder neither starts a second cluster nor votes.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { mayFound } from '../trust/founding.ts'
 import { RaftLog } from '../../../runtime/cluster/raft/raft-log.ts'
 import { readCouncil } from '../../../runtime/cluster/council/council-store.ts'

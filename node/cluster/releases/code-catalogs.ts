@@ -1,6 +1,6 @@
 // The names that each member's code knows. They are fetched on demand, so a cluster with one release sends nothing.
 import { isOpen, isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../runtime/time/timeout.ts'
 import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'

@@ -2,7 +2,7 @@
 // An entity's shard is pinned there until every member has that member's handlers.
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { mayPin } from '../../../runtime/cluster/placement/shard-hosts.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'

@@ -9,12 +9,12 @@
 // 3. It raises the level, so that no release before 0.9.0 can join. This comes last, because nodes then run actors.
 //
 // Each step is idempotent, so several nodes may take it at once, and any may crash between two steps.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { fenceFor, joinedLevelMax } from '../../../runtime/cluster/state/cluster-version.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { idSecretKey } from '../../../runtime/durable/keys/id-secret.ts'
-import { newestFormatLevel, oldestFormatLevel, upgradeNotice } from '../../../runtime/format-level.ts'
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { newestFormatLevel, oldestFormatLevel, upgradeNotice } from '../../../runtime/contracts/format-level.ts'
+import { expired, within } from '../../../runtime/time/timeout.ts'
 import { formatLevelCall } from '../consensus/council-calls.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'

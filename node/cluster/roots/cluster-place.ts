@@ -1,6 +1,6 @@
 // Parses the cluster forms of the `place` spawn option.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { ClusterPlacement } from '../../../runtime/cluster/placement/place-on.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
 

@@ -1,14 +1,14 @@
 // Resolves actor paths to nodes from the local state replica, catching up with the council on a miss.
 import { actorOnLoss } from '../../../runtime/cluster/state/home.ts'
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
-import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
-import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { threadEpochs } from '../../hosting/directory/cluster-directory.ts'
+import { writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 import type { Home } from '../../../transports/link/record.ts'
-import type { ClusterDirectory } from '../../hosting/threads/directory/cluster-directory.ts'
-import type { HomeEntry } from '../../hosting/threads/directory/home-table.ts'
-import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
+import type { ClusterDirectory } from '../../hosting/directory/cluster-directory.ts'
+import type { HomeEntry } from '../../hosting/directory/home-table.ts'
+import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 
 /** Maximum lookups waiting for an owner. Further lookups resolve as not found. */
 export const waitingLookupsMax = 10_000

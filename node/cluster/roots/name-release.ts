@@ -2,9 +2,9 @@
 //
 // Watchers learn of a root's end before the council has released its name. A spawn that finds the name taken therefore
 // asks the name's node whether the root has ended, and if so waits until the release has been applied here.
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import { within } from '../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { pause } from '../../../runtime/time/pause.ts'
+import { within } from '../../../runtime/time/timeout.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { definePeerCall } from '../peer-calls/peer-call.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

@@ -2,7 +2,7 @@
 // root where it was spawned, so the entity's node must know that the path is not a child of the entity.
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../hosting/thread-coordinator.ts'
 import type { StateReplica } from '../consensus/state-replica.ts'
 
 export interface NestedRootsDeps {

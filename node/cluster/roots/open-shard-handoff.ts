@@ -1,7 +1,7 @@
 // Connects the shard handoff to the node's threads, its journal and the council.
-import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { downgradeShards } from '../../hosting/shard-handoff/shard-downgrade.ts'
 import { handoffRetryMs } from '../../hosting/shard-handoff/timings.ts'
 import { ShardHandoff } from '../../hosting/shard-handoff/shard-handoff.ts'

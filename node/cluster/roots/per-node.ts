@@ -1,5 +1,5 @@
 // Recognizes the per-node actors of the loaded apps. The cluster state does not mark them.
-import { compiled } from '../../../runtime/definition.ts'
+import { compiled } from '../../../runtime/definitions/definition.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 

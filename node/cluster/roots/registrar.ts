@@ -1,7 +1,7 @@
 // Claims and releases root names in the council, in batches.
-import { Fault } from '../../../runtime/fault.ts'
-import { nameTaken } from '../../hosting/threads/directory/home-table.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { nameTaken } from '../../hosting/directory/home-table.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { claimsThatFit } from '../../../runtime/cluster/commands/command-codec.ts'
 import { notMember, refusalFault } from '../consensus/refusal-fault.ts'
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'

@@ -1,15 +1,15 @@
 // Spawns remote children as cluster roots that stop with their parent. Each has one instance, even across node loss and
 // restarts.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { decodeSpawnSpec } from './spawn-spec.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import type { RemoteSpawner, RemoteChild } from '../../../runtime/contracts/remote-spawner.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ClusterSpawnRequest } from './cluster-spawn.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 /**
  * How long to wait for the previous incarnation to stop. It may be on a partitioned node, which is removed after 10

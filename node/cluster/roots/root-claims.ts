@@ -1,17 +1,17 @@
 // Manages ownership of this node's root names: claim, release and takeover after a node loss.
 import { untrustedTicketBase } from '../../../runtime/cluster/state/home.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { decodeSpawnSpec, encodeSpawnSpec } from './spawn-spec.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Registrar } from './registrar.ts'
 import { Takeovers } from './takeovers.ts'
-import { threadEpochs } from '../../hosting/threads/directory/cluster-directory.ts'
+import { threadEpochs } from '../../hosting/directory/cluster-directory.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { Claim } from '../../../runtime/cluster/commands/command.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
-import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000

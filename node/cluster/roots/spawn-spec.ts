@@ -1,9 +1,9 @@
 // Serializes a root's spawn request, which the council stores with its home for failover.
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { specBytesMax } from '../../../runtime/cluster/state/home.ts'
-import type { RootSpawnRequest } from '../../hosting/threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
 export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {

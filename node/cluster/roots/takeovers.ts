@@ -1,6 +1,6 @@
 // Starts roots that failed over to this node. Roots with pending lookups start first.
-import { Fault } from '../../../runtime/fault.ts'
-import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { backoffMs } from '../../../runtime/time/backoff.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 

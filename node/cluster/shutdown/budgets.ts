@@ -1,5 +1,5 @@
 // How long each stage of a shutdown may take. A stage without a budget is skipped.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { handoffGraceMsMax } from '../../hosting/shard-handoff/timings.ts'
 import type { DrainLimits } from './drain.ts'
 

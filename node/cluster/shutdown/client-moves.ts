@@ -1,7 +1,7 @@
 // Sends WebSocket clients to other nodes. Those of a stopping or sick node are told to move, which fails no request.
 // Those of a node that cannot serve at all are disconnected.
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { pollMs, pollUntil } from './poll.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'

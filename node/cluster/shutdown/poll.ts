@@ -1,5 +1,5 @@
 // Waits for a condition during a shutdown.
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 
 export const pollMs = 10

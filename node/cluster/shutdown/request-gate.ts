@@ -1,6 +1,6 @@
 // The phase of a service's shutdown, which its listener, its sockets and its clients' moves all read.
-import { invariant } from '../../../runtime/invariant.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 
 /**
  * `leaving`: readiness fails and no socket opens, but requests are served · `refusing`: new requests get 503 ·

@@ -1,5 +1,5 @@
 // The cluster's certificate authority and its key rotation.
-import { toHex } from '../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../runtime/base/bytes/text-encodings.ts'
 import {
   certificateFromPem,
   pemOf,
@@ -14,7 +14,7 @@ import { certificateBytesMax } from '../../../transports/libp2p/identity/der-rea
 import { PrivateKey, privateKeyBytesMax, sha256 } from '../../../transports/libp2p/identity/keys.ts'
 import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
 import { fingerprintOf } from '../../../transports/libp2p/identity/verify-peer.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { endorse } from './endorsement.ts'
 import { field, readFields, timeBytes, timeField, writeFields } from './tlv.ts'
 import type { NodeKind, PeerId } from '../../../runtime/contracts/transport.ts'

@@ -2,7 +2,7 @@
 import { createCipheriv, createDecipheriv, hkdf, scrypt } from 'node:crypto'
 import { promisify } from 'node:util'
 import { isSameSecret, secretBytes } from '../../../transports/libp2p/identity/keys.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** The scrypt cost: 2 to this power, in KiB of memory. */
 export const scryptPowerDefault = 16

@@ -3,7 +3,7 @@ import { readCertificate } from '../../../transports/libp2p/identity/certificate
 import { isSignedBy, PrivateKey, privateKeyBytesMax } from '../../../transports/libp2p/identity/keys.ts'
 import { verifyLeaf } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { certificateBytesMax } from '../../../transports/libp2p/identity/der-reader.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { field, readFields, writeFields } from './tlv.ts'
 import { signerOf } from '../../../transports/libp2p/identity/certificate-chain.ts'
 import { rootEndMs } from './authority.ts'

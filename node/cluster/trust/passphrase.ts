@@ -1,7 +1,7 @@
 // Reads and validates the passphrase from which a trust folder's key is derived.
 import { readFile, stat } from 'node:fs/promises'
-import { toBase64 } from '../../../runtime/bytes/text-encodings.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { toBase64 } from '../../../runtime/base/bytes/text-encodings.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 import type { PathGuard } from './path-guard.ts'

@@ -1,7 +1,7 @@
 // Checks that only the owner can access a path that holds secrets.
 import { lstat, stat } from 'node:fs/promises'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { codeOf } from '../../platform/disk-errors.ts'
 
 export interface PathGuard {

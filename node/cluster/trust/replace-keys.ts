@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, rename, rm } from 'node:fs/promises'
 import { dirname, sep } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { TrustFolder } from './trust-folder.ts'
 import { Trust, readAuthority } from './trust.ts'
 import type { TrustCommandOptions } from './trust-commands.ts'

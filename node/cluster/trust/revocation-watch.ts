@@ -1,6 +1,6 @@
 // Publishes revocations from the local trust folder to the cluster, and applies the cluster's pardons locally.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { agreedName, isAgreed, ofAgreedName, readRevocations, revocationNames } from './revocations.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../cluster.ts'

@@ -1,6 +1,6 @@
 // Revoked peers and certificates, stored one per file so that concurrent writers do not conflict.
 import { fromHex } from '../../../transports/libp2p/identity/byte-text.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { readFields, textBytes, textField, timeBytes, timeField, writeFields } from './tlv.ts'
 import type { TrustFolder } from './trust-folder.ts'

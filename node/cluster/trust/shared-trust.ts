@@ -1,7 +1,7 @@
 // Distributes root certificates and revocations to all nodes through the council.
 import { createHash } from 'node:crypto'
-import { toBase64 } from '../../../runtime/bytes/text-encodings.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { toBase64 } from '../../../runtime/base/bytes/text-encodings.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { fromBase64 } from '../../../transports/libp2p/identity/byte-text.ts'
 import { ofAgreedName } from './revocations.ts'
 import type { ClusterChange } from '../../../runtime/cluster/state/change.ts'

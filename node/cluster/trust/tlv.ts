@@ -1,5 +1,5 @@
 // A flat tag-length-value encoding with strict, bounded parsing.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** Values by tag, 1 to 255. */
 export type Fields = ReadonlyMap<number, Uint8Array>

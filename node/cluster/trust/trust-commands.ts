@@ -1,6 +1,6 @@
 // Operator commands on a trust folder: init, token, join, revoke and rotate. They need no running node.
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Authority } from './authority.ts'
 import { isClusterId, makeClusterId } from './cluster-id.ts'
 import { readToken } from './join/join-token.ts'

@@ -1,6 +1,6 @@
 // The trust folder: a node's encrypted identity files, written atomically and durably.
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'
 import { isClusterId } from './cluster-id.ts'

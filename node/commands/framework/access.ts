@@ -1,6 +1,6 @@
 // Callers, roles, and the one authorization check and audit trail that every transport uses.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Role } from './signature.ts'
 
 /** Who makes a request. `system` is the node's own code or its administrator token, and passes every check. */

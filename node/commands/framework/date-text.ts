@@ -1,6 +1,6 @@
 // Formats and parses times.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** ISO 8601 in UTC, or raw milliseconds if out of range. */
 export function dateText(ms: number): string {

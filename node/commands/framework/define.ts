@@ -1,5 +1,5 @@
 // The one declaration of a command, from which the console, CLI, HTTP routes, WebSocket calls and OpenAPI are derived.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { inputOf } from './input.ts'
 import { usageOf } from './usage.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'

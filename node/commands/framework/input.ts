@@ -1,6 +1,6 @@
 // Validates command input against the declared parameters and applies defaults.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import { durationText, optionWords, parametersOf, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameters.ts'

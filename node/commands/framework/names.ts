@@ -1,6 +1,6 @@
 // Resolves command names, including groups such as `journal ls` and `journal show`.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import type { AnySignature } from './signature.ts'
 

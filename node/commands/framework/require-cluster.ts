@@ -1,5 +1,5 @@
 // Guard for commands that require a cluster.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { CommandNode } from './context.ts'
 

@@ -1,6 +1,6 @@
 // Looks up a cluster member by name.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../runtime/faults/suggest-name.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'

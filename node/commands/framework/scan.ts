@@ -1,5 +1,5 @@
 // Limits for commands that scan many actors.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** Actors that a command scans in one thread, which blocks it for about 50 ms. */
 export const scannedActorsMax = 200_000

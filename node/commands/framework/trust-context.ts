@@ -2,7 +2,7 @@
 import { AddressBook } from '../../cluster/discovery/address-book.ts'
 import { connectToJoinServer } from '../../cluster/trust/join/join-client.ts'
 import { exists } from '../../platform/file-exists.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
 import { AdvertisedAddresses } from '../../cluster/discovery/advertised-addresses.ts'
 import { passphrasesFrom } from '../../cluster/trust/passphrase.ts'

@@ -1,6 +1,6 @@
 // Parses tokens into the values of a command's parameters.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { argumentInvalid, optionUnknown } from '../../commands/framework/input.ts'
 import {
   isNegatable,
@@ -10,7 +10,7 @@ import {
   parseDuration,
   usageOf,
 } from '../../commands/framework/usage.ts'
-import { isRounded } from '../../platform/exact-numbers.ts'
+import { isRounded } from '../../platform/json/exact-numbers.ts'
 import { literal } from './literal.ts'
 import { LocalFile } from '../../commands/framework/parameters.ts'
 import type { AnyParameter } from '../../commands/framework/parameters.ts'

@@ -1,5 +1,5 @@
 // Parses a line into a command and its validated input.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { inputOf } from '../../commands/framework/input.ts'
 import { readArguments } from './arguments.ts'
 import { subcommandsOf, resolveCommand, commandNamed } from '../../commands/framework/names.ts'

@@ -1,8 +1,8 @@
 // Parses JSON5 payload literals.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { roundingIn } from '../../platform/exact-numbers.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { roundingIn } from '../../platform/json/exact-numbers.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
 
 /** Characters of a refused literal that are shown. */
 const shownMax = 40

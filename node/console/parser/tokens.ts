@@ -1,6 +1,6 @@
 // Splits a line into tokens, keeping quoted and bracketed text together.
 import { lineCharactersMax } from '../../platform/lines.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** A word of the line as it was written, quotes and brackets included. */
 export interface Token {

@@ -1,6 +1,6 @@
 // Persistent command history. I/O errors are ignored.
 import { join } from 'node:path'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 /** Lines that are kept. */

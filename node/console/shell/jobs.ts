@@ -1,5 +1,5 @@
 // Background streams, started with a trailing `&`.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 export const jobsMax = 8
 

@@ -1,8 +1,8 @@
 // Rate-limited notifications of failures and recoveries, shown at the prompt.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { clusterEvents } from '../../commands/built-in/actors/inspect/event-streams.ts'
-import { nodeEventKinds } from '../../../runtime/diagnostics/event-log.ts'
-import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
+import { nodeEventKinds } from '../../../runtime/cell/diagnostics/event-log.ts'
+import type { EventKind } from '../../../runtime/cell/diagnostics/event-log.ts'
 import type { Node } from '../../node.ts'
 import type { EventView } from '../../commands/framework/format/event-view.ts'
 import type { Style } from '../../commands/framework/format/style.ts'

@@ -1,5 +1,5 @@
 // Command outcomes and exit codes.
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 
 /** Of a line and of the whole process. */
 export type ExitCode = 0 | 1 | 2 | 130

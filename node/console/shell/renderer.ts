@@ -1,5 +1,5 @@
 // Runs a command and renders its result or stream.
-import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../runtime/time/timeout.ts'
 import { envelope } from '../../commands/framework/format/envelope.ts'
 import { OK } from './outcome.ts'
 import { Progress } from '../../commands/framework/format/progress.ts'

@@ -1,6 +1,6 @@
 // The `run` built-in.
 import { file } from '../../commands/framework/parameters.ts'
-import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
+import { cancelledFault } from '../../../runtime/time/timeout.ts'
 import { defineCommand } from '../../commands/framework/define.ts'
 import type { Command } from '../../commands/framework/define.ts'
 

@@ -4,7 +4,7 @@ import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { Mark } from './change-position.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 export interface WalkRequest {
   readonly type: string

@@ -5,13 +5,13 @@
 // and the anchor whether the journal still has every record that the reader has seen.
 import { hash } from 'node:crypto'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { isPlainObject } from '../../../runtime/predicates.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { isPlainObject } from '../../../runtime/base/predicates.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { withoutFormatting } from './code-text.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 
 /** Long enough for `Date.now()` to change. */
 const clockTickMs = 3

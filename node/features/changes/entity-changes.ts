@@ -7,13 +7,13 @@
 // Every entity is listed if no member can continue one of the position's marks: see change-position.ts.
 import { randomUUID } from 'node:crypto'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { entityKeyOf } from '../../journal/walk.ts'
 import { anchorAt, parsePosition, positionText, stateSignature } from './change-position.ts'
 import { changedPathsCall } from './change-calls.ts'
 import type { Mark } from './change-position.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { EntityWalk, WalkDeps } from './entity-walk.ts'
 import type { EntityPage, ChangedPathsRequest, ChangedPaths } from './change-calls.ts'
 

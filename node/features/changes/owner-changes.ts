@@ -1,7 +1,7 @@
 // Lets a query or a get wait through a failover or a move of shards.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 
 export const ownerRetryMs = 100

@@ -1,7 +1,7 @@
 // Reads something of every shard of a type exactly once, on the node that has all of that shard's records.
 import { groupOf, shardCount, shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
-import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { holdersOf, shardKey, writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { recordsUnavailable } from '../../hosting/thread-rpc/unavailable.ts'
 import type { Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Cluster } from '../../cluster/cluster.ts'

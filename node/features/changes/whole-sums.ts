@@ -2,7 +2,7 @@
 //
 // The index does not say which entities are prepared. The journal does, because a prepared entity has a timer that is
 // due within the longest time of a transaction. While a type's transactions stand still, one comparison is enough.
-import { transactionMsMax } from '../../../runtime/durable/transaction/protocol.ts'
+import { transactionMsMax } from '../../../runtime/protocol/transaction-messages.ts'
 import { isUnchanged, readWhole } from './whole-transactions.ts'
 import type { EntityWalk } from './entity-walk.ts'
 import type { WholeDeps } from './whole-transactions.ts'

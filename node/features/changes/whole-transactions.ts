@@ -6,13 +6,13 @@
 // 3. The council still lists the same members.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { decisionsOf } from '../../../runtime/durable/transaction/decisions.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { mayRetry } from '../../../runtime/protocol/outage.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { DecisionsAnswer, DecisionsRequest } from '../../../runtime/durable/transaction/decisions.ts'
-import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../hosting/thread-coordinator.ts'
 import type { WalkDeps } from './entity-walk.ts'
 import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 

@@ -1,9 +1,9 @@
 // Converts one thread's lifecycle events to plain data while the node has subscribers.
-import { outsideOfActors } from '../../../runtime/context.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { outsideOfActors } from '../../../runtime/cell/context.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Operator } from '../operator.ts'
-import type { LifecycleEvent } from '../../../runtime/diagnostics/event-log.ts'
-import type { LifecycleNotice } from '../../../runtime/handler-api.ts'
+import type { LifecycleEvent } from '../../../runtime/cell/diagnostics/event-log.ts'
+import type { LifecycleNotice } from '../../../runtime/definitions/handler-api.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
 /** Lifecycle events per request from a worker to the main thread. */

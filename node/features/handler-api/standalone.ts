@@ -1,13 +1,13 @@
 // Gives cluster spawn options their meaning on a node without a cluster.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { readClusterPlace } from '../../cluster/roots/cluster-place.ts'
-import { readPlace } from '../../hosting/threads/placement/place.ts'
+import { readPlace } from '../../hosting/thread-placement/place.ts'
 import { lookupRef, refAt } from '../../../runtime/messaging/ref.ts'
 import type { RemoteChild, RemoteSpawner } from '../../../runtime/contracts/remote-spawner.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
-import type { PlaceRequest } from '../../hosting/threads/placement/place.ts'
+import type { PlaceRequest } from '../../hosting/thread-placement/place.ts'
 
 /**
  * A standalone node stands for every kind and label, but not for another node's name.

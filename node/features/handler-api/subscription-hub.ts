@@ -1,14 +1,14 @@
 // Sends lifecycle, membership and group events to the actors of this node that subscribed to them.
-import { eventKinds } from '../../../runtime/diagnostics/event-log.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { eventKinds } from '../../../runtime/cell/diagnostics/event-log.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { LifecycleFeed } from './lifecycle-feed.ts'
-import type { GroupNotice } from '../../../runtime/actor.ts'
-import type { LifecycleNotice, MembershipNotice, Subscription } from '../../../runtime/handler-api.ts'
+import type { GroupNotice } from '../../../runtime/definitions/actor.ts'
+import type { LifecycleNotice, MembershipNotice, Subscription } from '../../../runtime/definitions/handler-api.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { GroupsApi } from '../../cluster/groups-api.ts'
-import type { ThreadCoordinator } from '../../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../hosting/thread-coordinator.ts'
 
 /** Subscriptions of actors per node. */
 export const subscriptionsMax = 10_000

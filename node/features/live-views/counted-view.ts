@@ -1,9 +1,9 @@
 // Counts the outcome of each call of an entity's view.
 import { withholdBug } from '../../../runtime/faults/bug-reports.ts'
-import { logFailure } from '../../../runtime/diagnostics/log-failure.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { asRefusal } from '../../../runtime/faults/look-alikes.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import { logFailure } from '../../../runtime/cell/diagnostics/log-failure.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { asRefusal } from '../../../runtime/handlers/look-alikes.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 export function countedView<V>(
   host: Host,

@@ -1,6 +1,6 @@
 // Computes the patch between two JSON values. Its size follows the change, also for moved and inserted list items.
-import { setOwn } from '../../../runtime/own-property.ts'
-import { isRecord } from '../../../runtime/predicates.ts'
+import { setOwn } from '../../../runtime/base/own-property.ts'
+import { isRecord } from '../../../runtime/base/predicates.ts'
 
 /** A shorter string is replaced whole. */
 const editedLength = 64

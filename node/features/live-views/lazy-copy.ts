@@ -1,8 +1,8 @@
 // Copies a state without the large fields that its user does not read. Such a field is a getter until its first use.
 //
 // Every object is a real one. Native comparisons and serializers misread a proxy, so a collection is copied whole.
-import { fill, freezeCopy, shellOf } from '../../../runtime/durable/state/copy-data.ts'
-import { isDictionary } from '../../../runtime/predicates.ts'
+import { fill, freezeCopy, shellOf } from '../../../runtime/base/copy-data.ts'
+import { isDictionary } from '../../../runtime/base/predicates.ts'
 import { frozenItemsOf } from './frozen-items.ts'
 
 /** A field with more members, at any depth, is copied at its first use. An object with more keys is a collection. */

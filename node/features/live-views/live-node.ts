@@ -1,6 +1,6 @@
 // The part of a node that live data uses, and the faults that its modules share.
 import { AppClock } from '../../platform/app-clock.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EntityManager } from '../../hosting/entities/entity-manager.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'

@@ -1,7 +1,7 @@
 // Answers the requests of nodes that have watchers: what has changed, an entity's records, and who is present here.
 import { durabilityOf, liveUnavailable } from './live-node.ts'
 import { ChangeLog } from './change-log.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { readCommitted } from '../../cluster/commit-feed/committed-records.ts'
 import type { LiveNode } from './live-node.ts'
 import type { LiveRequest } from './live-call.ts'

@@ -1,6 +1,6 @@
 // Wakes the live queries of one type that a write can affect: those that had the entity, and those that match it now.
 import { comparePlaces, MatchedRow, MatcherSet, placeOf, queryRowsMax } from '../queries/index.ts'
-import { entityPath } from '../../../runtime/entity-key.ts'
+import { entityPath } from '../../../runtime/contracts/entity-key.ts'
 import type { Place, PlanMatcher } from '../queries/index.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
 import type { ChangeMonitor } from './change-monitor.ts'

@@ -1,8 +1,8 @@
 // Keeps the current records of the entities that reads get, and the states that they replay to, until they are written.
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { typeOf } from '../queries/index.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { RecordPage } from '../../cluster/commit-feed/committed-records.ts'
 import type { FollowedTypes, LazyQueries } from '../queries/index.ts'
 

@@ -1,6 +1,6 @@
 // Fetches an entity's committed records from the node that owns them.
 import { durabilityOf, liveUnavailable } from './live-node.ts'
-import { holdersOf, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf, shardKey } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { ownerOf } from '../../cluster/commit-feed/committed-records.ts'
 import { thisNode } from './change-monitor.ts'
 import type { ChangeMonitor } from './change-monitor.ts'

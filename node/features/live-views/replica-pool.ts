@@ -7,7 +7,7 @@ import { largeBytes } from './record-cache.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { AppClock } from '../../platform/app-clock.ts'
 import type { CommittedState, LiveEntity, StateReplica } from './state-replica.ts'
-import type { CachePool } from '../../platform/cache-pool.ts'
+import type { CachePool } from '../../platform/memory/cache-pool.ts'
 
 /** Updates by other reads that a read waits for, before it builds a replica of its own. */
 const triesMost = 3

@@ -1,11 +1,11 @@
 // Keeps the watchers of one value current. They share its reads, and those who see the same also share the patches.
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { ViewRound } from './view-round.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Reading, Shown } from './view-round.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Viewer } from '../../../runtime/actor.ts'
+import type { Viewer } from '../../../runtime/definitions/actor.ts'
 
 /** An outage of this length is reported to the watchers. */
 const staleMs = 1_000

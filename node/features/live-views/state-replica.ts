@@ -1,8 +1,8 @@
 // A copy of an entity's committed state on a node that has watchers, kept current by replaying its records.
 import { commitOf, rebuildState } from '../../../runtime/durable/state/replay.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { liveUnavailable } from './live-node.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { Replay, StoredRecord } from '../../../runtime/durable/state/replay.ts'
 import type { RecordClient } from './record-client.ts'

@@ -1,9 +1,9 @@
 // Turns one reading of a value into its watchers' frames. Those who see the same share the work.
 import { compactDiff, diff } from './json-diff.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { toExactJson, unencodable } from '../../../transports/codec/exact-json.ts'
-import type { Viewer } from '../../../runtime/actor.ts'
+import type { Viewer } from '../../../runtime/definitions/actor.ts'
 
 /** Characters of JSON in a snapshot or a change of a watched value. */
 export const watchedCharactersMax = 4_194_304

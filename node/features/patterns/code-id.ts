@@ -1,6 +1,6 @@
 // Identifies one load of an app's code, so that work which has met a bug runs again only when the code may have changed.
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 /** How often a run or a cron occurrence that has met a bug checks for a fix. */
 export const brokenRetryMs = 60_000

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type * as Croner from 'croner'
 
 /** Characters in a cron pattern. */

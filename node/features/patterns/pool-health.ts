@@ -1,9 +1,9 @@
 // Tells a pool which of its workers can take jobs.
-import { down, starting } from '../../../runtime/cell-flags.ts'
+import { down, starting } from '../../../runtime/cell/cell-flags.ts'
 import { awaitsRespawn, proxyNameOf } from '../../../runtime/lifecycle/remote-child-proxy.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import type { Ref } from '../../../runtime/actor.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Ref } from '../../../runtime/definitions/actor.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 
 /** Both fields are absent while the worker runs. */
 export interface WorkerHealth {

@@ -1,7 +1,7 @@
 // The state of a durable queue, and which requests its limits admit.
 import { countsOf, setHolder } from './queue-counts.ts'
 import type { SlotCount } from './queue-counts.ts'
-import type { Events } from '../../../runtime/actor.ts'
+import type { Events } from '../../../runtime/definitions/actor.ts'
 
 export interface QueueLimits {
   /** How many run at the same time. */

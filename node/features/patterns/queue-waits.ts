@@ -1,6 +1,6 @@
 // Counts the waits for a queue as operations, and counts them as expired while the queue is blocked.
 import { nextRateChangeMs } from './queue-state.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { QueueState } from './queue-state.ts'
 
 /** A queue is blocked if no slot has changed hands for this long, and for ten times the longest use of a slot. */

@@ -1,11 +1,11 @@
 // A durable queue: one entity that admits workflow runs and steps within concurrency and rate limits.
-import { defineActor } from '../../../runtime/definition.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { defineActor } from '../../../runtime/definitions/definition.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { admissible, newQueueState, nextRateChangeMs, queueEvents } from './queue-state.ts'
 import { countsOf } from './queue-counts.ts'
 import { QueueWaits } from './queue-waits.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import type { Definition, Self } from '../../../runtime/actor.ts'
+import type { Definition, Self } from '../../../runtime/definitions/actor.ts'
 import type { QueueEvents, QueueLimits, QueueOptions, QueueRequest, QueueState } from './queue-state.ts'
 
 /** Requests that one queue stores. Further ones wait in their runs, without an order. */

@@ -1,7 +1,7 @@
 // Asks several actors and returns as soon as enough have replied.
 import { isDeepStrictEqual } from 'node:util'
-import { Fault } from '../../../runtime/fault.ts'
-import type { AskOptions, ProtocolShape, Ref, WithOptions } from '../../../runtime/actor.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { AskOptions, ProtocolShape, Ref, WithOptions } from '../../../runtime/definitions/actor.ts'
 
 export interface QuorumOptions extends AskOptions {
   /** Replies needed; default a majority. */

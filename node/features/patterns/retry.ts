@@ -1,6 +1,6 @@
 // The retry policy of workflow steps and cron jobs.
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** Retries with exponential backoff. */
 export interface RetryPolicy {

@@ -1,11 +1,11 @@
 // Publish and subscribe across threads and nodes, built on groups.
 import { topicListenerName } from '../../cluster/moves/node-bound.ts'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
-import { defineActor } from '../../../runtime/definition.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
+import { defineActor } from '../../../runtime/definitions/definition.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
-import type { Host } from '../../../runtime/cell.ts'
-import type { Groups, NodeAccess, Ref, Self } from '../../../runtime/actor.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
+import type { Groups, NodeAccess, Ref, Self } from '../../../runtime/definitions/actor.ts'
 
 /** Characters in a topic name; every actor path fits. */
 export const topicNameMax = 1_024

@@ -1,5 +1,5 @@
 // Stores a projection's state and position atomically in the journal, with a single writer.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'

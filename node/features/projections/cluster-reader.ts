@@ -1,7 +1,7 @@
 // Reads each record of a cluster once. Every journal reports which actors changed; records come only from their owner.
 import { eventsUnavailable, serveEvents, eventsCall } from '../../cluster/commit-feed/cluster-server.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { isOutage } from '../../../runtime/messaging/outage.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { isOutage } from '../../../runtime/protocol/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from '../../cluster/commit-feed/committed-records.ts'
 import { isForgetting, isRewrite, commitOf } from '../../../runtime/durable/state/replay.ts'
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'

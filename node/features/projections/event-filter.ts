@@ -1,12 +1,12 @@
 // Filters journal events by actor, tag and definition.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { recordTagsMax } from '../../../runtime/contracts/journal.ts'
-import { pathBytesMax } from '../../../runtime/path.ts'
+import { pathBytesMax } from '../../../runtime/contracts/path.ts'
 import { actorGlob } from '../../journal/actor-glob.ts'
 import { describeValue } from './describe-value.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
-import { ActorDefinition } from '../../../runtime/definition.ts'
-import type { OldEvent } from '../../../runtime/actor.ts'
+import { ActorDefinition } from '../../../runtime/definitions/definition.ts'
+import type { OldEvent } from '../../../runtime/definitions/actor.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 
 /** Path characters and `*`. */

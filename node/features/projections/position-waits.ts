@@ -1,5 +1,5 @@
 // Tracks callers waiting for a projection to reach a position.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** Calls of `reached` that wait for one projection. */
 export const positionWaitsMax = 10_000

@@ -1,5 +1,5 @@
 // Validates and resolves journal start positions.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeValue } from './describe-value.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 

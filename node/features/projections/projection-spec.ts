@@ -1,6 +1,6 @@
 // The argument of `node.project` and its validation.
-import { checkName } from '../../../runtime/path.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { checkName } from '../../../runtime/contracts/path.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeValue } from './describe-value.ts'
 import type { EventFilter } from './event-filter.ts'
 import type { From } from './position.ts'

@@ -1,7 +1,7 @@
 // A read model that applies journal events in order and resumes from its checkpoint after a restart.
 import { checkPosition } from './position.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isRewrite } from '../../../runtime/durable/state/replay.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { ClusterReader } from './cluster-reader.ts'

@@ -2,7 +2,7 @@
 import { startProjection } from './start-projection.ts'
 import { checkSpec } from './projection-spec.ts'
 import { EventStream } from './event-stream.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { AnyProjectionSpec, ProjectionSpec } from './projection-spec.ts'
 import type { ClusterReaderContext } from './cluster-reader.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'

@@ -1,6 +1,6 @@
 // Gives a reader of `$state` the whole state of each record, also where the record holds only a patch.
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { patchPolicy, recordsPerChainMost } from '../../../runtime/durable/state/patches/policy.ts'
 import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
 import { commitOf, currentState, Replay } from '../../../runtime/durable/state/replay.ts'
@@ -8,7 +8,7 @@ import { entityKeyOf, storedEntity } from '../../journal/walk.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import type { Commit } from '../../../runtime/contracts/commit.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { RecordReader } from '../../cluster/commit-feed/journal-reader.ts'
 import type { ClusterReaderContext } from './cluster-reader.ts'
 

@@ -1,7 +1,7 @@
 // Checks that a caller has joined a room.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { askRoom } from './edge-channel.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 /** The room checks each message itself. This is for a tell, which has no reply, and an open stream. @throws {Fault} `access-denied` */
 export function checkSeat(host: Host, path: string, { id }: { readonly id: string }): Promise<unknown> {

@@ -1,15 +1,15 @@
 // Carries the output of a thread's rooms to one node that holds their sockets, and notices when that node is lost.
 //
 // One heartbeat covers all those rooms, including passivated ones, so an idle room costs nothing.
-import { outOfContext } from '../../../runtime/context.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import { roomName } from '../../../runtime/protocol/room-messages.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { lookupRef, refAt } from '../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { beatMs, edgeOf, rollCallMs } from './room-protocol.ts'
-import type { Ref } from '../../../runtime/actor.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Ref } from '../../../runtime/definitions/actor.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Batch, EdgeId, LinkId, Parcel, RoomOutput, RoomRequest } from './room-protocol.ts'
 
 /** Heartbeats in a row without an answer, after which an edge's sockets count as lost. */

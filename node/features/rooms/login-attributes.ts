@@ -1,10 +1,10 @@
 // The attributes of a room's callers, which the room never stores. A move of the running room takes them along. After a
 // recovery, the room asks the nodes that hold its sockets.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
-import { outOfContext } from '../../../runtime/context.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import { edgeRef } from './edge-channel.ts'
 import { beatMs } from './room-protocol.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { Member } from './members.ts'
 import type { AttributesBySocket, AttributesRequest } from './room-protocol.ts'
 

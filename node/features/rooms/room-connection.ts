@@ -1,10 +1,10 @@
 // The object that a handler has for one connection, and the encoding of what it sends.
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { toExactJson, unencodable } from '../../../transports/codec/exact-json.ts'
-import { toReplyJson } from '../../platform/reply-json.ts'
-import type { Connection } from '../../../runtime/connections.ts'
+import { toReplyJson } from '../../platform/json/reply-json.ts'
+import type { Connection } from '../../../runtime/definitions/connections.ts'
 import type { Member } from './members.ts'
 
 /** Bytes of a message that an entity sends to its connections. */

@@ -1,7 +1,7 @@
 // What a room and the nodes that hold its sockets send each other. docs/internals/rooms.md explains the protocol.
-import type { Viewer } from '../../../runtime/actor.ts'
+import type { Viewer } from '../../../runtime/definitions/actor.ts'
 import type { CarriedTransient } from '../../../runtime/durable/room-context.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 
 /** How often a thread with rooms contacts each node that holds their sockets. */
 export const beatMs = 1_000

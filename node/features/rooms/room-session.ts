@@ -1,7 +1,7 @@
 // Numbers a room's outputs for each link, from the room's start in a thread until it stops there.
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { channelTo } from './edge-channel.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { Member } from './members.ts'
 import type { LinkId, RoomOutput } from './room-protocol.ts'
 

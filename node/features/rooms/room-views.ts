@@ -1,6 +1,6 @@
 // Computes the views of an entity with transient state in its own thread, since no other has that state.
-import { outOfContext } from '../../../runtime/context.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { ViewRound } from '../live-views/view-round.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Reading, Shown } from '../live-views/view-round.ts'

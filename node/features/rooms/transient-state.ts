@@ -1,13 +1,13 @@
 // A room's transient state: built, carried to its next thread or node, and given up if the code there cannot use it.
 import { hash } from 'node:crypto'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { addNewFields, gainsFields } from '../../../runtime/durable/state/state-fields.ts'
 import { findSharedObjects, restoreSharedObjects } from '../../../runtime/durable/state/shared-objects.ts'
 import { hangMonitorOf } from '../../hosting/entities/hang-monitor.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { CarriedTransient, RoomContext } from '../../../runtime/durable/room-context.ts'
-import type { Fault } from '../../../runtime/fault.ts'
-import type { Envelope } from '../../../runtime/messaging/envelope.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
+import type { Envelope } from '../../../runtime/protocol/envelope.ts'
 
 /** Bugs in a row of one of a room's handlers, after which carried transient state is rebuilt, or the handler is listed. */
 const roomBugsMax = 5

@@ -1,15 +1,15 @@
 // Runs SQL over a node's entity types. The first statement starts the engine, and an unused hour ends it, unless
 // a type has `columns`.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import { tablesOf } from '../../../runtime/sql-tables.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
+import { pause } from '../../../runtime/time/pause.ts'
+import { tablesOf } from '../../../runtime/definitions/sql-tables.ts'
 import { EngineClient, sqlInvalid } from './engine/engine-client.ts'
 import { sqlMemoryMiB, sqlOperatorMsMax, sqlReadMsMax } from './sql-limits.ts'
 import { SqlSession } from './sql-session.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { EngineLink, Parsed, SqlResult } from './engine/protocol.ts'
 import type { SessionDeps } from './sql-session.ts'
 

@@ -1,9 +1,9 @@
 // Turns an entity's state into the rows of its SQL tables.
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
-import { kindOf } from '../../../runtime/sql-tables.ts'
+import { kindOf } from '../../../runtime/definitions/sql-tables.ts'
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
-import type { Column, Table } from '../../../runtime/sql-tables.ts'
+import type { Column, Table } from '../../../runtime/definitions/sql-tables.ts'
 import type { Cell } from './engine/protocol.ts'
 
 /** For each table, the cells of its rows, one row after the other. @throws {TypeError} a value does not fit its column */

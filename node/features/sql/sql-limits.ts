@@ -1,5 +1,5 @@
 // The limits of SQL over entities.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { memoryLimitBytes } from '../../platform/system/system-usage.ts'
 
 /** How long a read's SQL statement waits for its tables, and how long it may then run. */

@@ -3,16 +3,16 @@
 // Statements go in rounds. A round catches up the types of all waiting statements until it has seen every transaction
 // whole, sends the changed rows, and then starts those statements. The engine keeps that order, and only a round or a
 // load changes a table. So a statement sees each write that was acknowledged before it began, and no half transaction.
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { expired, within } from '../../../runtime/time/timeout.ts'
 import { readWhole } from '../changes/whole-transactions.ts'
 import { sqlInvalid } from './engine/engine-client.ts'
 import { sqlReadMsMax } from './sql-limits.ts'
 import { TypeCopy } from './type-copy.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
 import type { EngineClient } from './engine/engine-client.ts'
 import type { RunRequest, SqlResult } from './engine/protocol.ts'

@@ -1,5 +1,5 @@
 // The `sql` tag: joins nested templates, and numbers the bound values.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Sql } from '../../../runtime/contracts/sql.ts'
 
 type Run = (text: string, values: readonly unknown[]) => Promise<unknown[]>

@@ -3,7 +3,7 @@ import { askMoved, isBugInBody, patchMissing, workflowBroken, workflowDiverged }
 import { Replayer } from './replayer.ts'
 import { wasNeverDelivered } from './history.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { History } from './history.ts'
 import type { WorkflowBody } from './replayer.ts'
 

@@ -1,8 +1,8 @@
 // Decides what an aborted run must undo next, and how it ends.
 import { hasCompensation } from './steps/step-request.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isOpen, parentMetadata } from './history.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'

@@ -1,11 +1,11 @@
 // The limits and faults of workflows, and which errors are bugs in their code.
 import { publishIfBug } from '../../../runtime/faults/bug-reports.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
-import { stackHead, thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import { stackHead, thrownLine } from '../../../runtime/faults/stack-head.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { StepRecord } from './history.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */

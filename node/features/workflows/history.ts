@@ -1,7 +1,7 @@
 // The events and the durable state of one workflow run.
-import type { Metadata } from '../../../runtime/messaging/call-message.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
-import type { Events, Self } from '../../../runtime/actor.ts'
+import type { Metadata } from '../../../runtime/protocol/call-message.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
+import type { Events, Self } from '../../../runtime/definitions/actor.ts'
 import type { StepAttempt, WorkflowSignal, WorkflowStatus, WorkflowStep } from './types.ts'
 
 /** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */

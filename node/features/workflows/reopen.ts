@@ -1,7 +1,7 @@
 // Decides where a paused or failed run continues.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { failedCompensations } from './compensation.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'
 
 /** The step, due now and with its full number of attempts. */

@@ -2,7 +2,7 @@
 import { Execution } from './execution.ts'
 import { copyHistory, historyEvents } from './history.ts'
 import { drainMicrotasks } from '../../platform/drain-microtasks.ts'
-import type { Owner } from '../../../runtime/context.ts'
+import type { Owner } from '../../../runtime/cell/context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { StepRecord } from './history.ts'
 import type { RunLog } from './run-log.ts'

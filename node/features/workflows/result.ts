@@ -1,8 +1,8 @@
 // Waits for the end of a workflow run, through restarts and failover.
-import { isOutage } from '../../../runtime/messaging/outage.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { isOutage } from '../../../runtime/protocol/outage.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import type { AskOptions, Ref } from '../../../runtime/actor.ts'
+import type { AskOptions, Ref } from '../../../runtime/definitions/actor.ts'
 import type { WorkflowStatus } from './types.ts'
 
 /** How long `workflowResult` waits. */

@@ -1,10 +1,10 @@
 // Decides whether a run is stuck work, and how it is listed.
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { failedCompensations, stuckCompensations } from './compensation.ts'
 import { awaitsFix, isActive } from './history.ts'
 import type { StuckItem } from '../../../runtime/contracts/stuck.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { History, StepRecord } from './history.ts'
 
 export interface StuckRun {

@@ -1,6 +1,6 @@
 // Describes a run for operators: the fields of its index, and its steps in time.
 import { isActive, isOpen, parentMetadata } from './history.ts'
-import { decodeKey, entityPath } from '../../../runtime/entity-key.ts'
+import { decodeKey, entityPath } from '../../../runtime/contracts/entity-key.ts'
 import type { History, StepRecord } from './history.ts'
 import type { RunDetails, RunFields, WorkflowStatus } from './types.ts'
 

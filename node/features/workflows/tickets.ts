@@ -2,7 +2,7 @@
 //
 // A run releases only a ticket that its committed history no longer has. Messages of two incarnations can overtake each
 // other, so a release of a ticket that is still wanted could erase its later request, or free its slot while in use.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { queueKey } from '../patterns/queue.ts'

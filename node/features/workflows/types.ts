@@ -1,5 +1,5 @@
 // Public types of durable workflows.
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { Queue } from '../patterns/queue.ts'
 import type { RetryPolicy } from '../patterns/retry.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
@@ -10,7 +10,7 @@ import type {
   Self,
   Viewer,
   WithOptions,
-} from '../../../runtime/actor.ts'
+} from '../../../runtime/definitions/actor.ts'
 
 type MessageOf<H, B> = keyof DefinitionProtocol<H, B> & string
 type PayloadOf<H, B, M extends MessageOf<H, B>> = DefinitionProtocol<H, B>[M] extends (

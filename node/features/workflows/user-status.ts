@@ -2,7 +2,7 @@
 import { isShown } from '../../../runtime/faults/text-mark.ts'
 import { hiddenText, withoutCause, withReference } from '../../../runtime/faults/user-faults.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** The parts of a run's status, of its details and of their steps that can have an error. */
 interface Failing {

@@ -5,7 +5,7 @@
 // every call leaves when it gives up. Both are idempotent, because an interrupted attempt repeats them.
 import { callOf, isActive, parentMetadata, waitingCallsOf } from './history.ts'
 import { AppClock } from '../../platform/app-clock.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { History } from './history.ts'
 import type { RunLog } from './run-log.ts'
 

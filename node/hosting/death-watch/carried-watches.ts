@@ -4,9 +4,9 @@
 // delivered and the second is dropped, because by then the actor may be watching a successor. If the watched actor
 // ended before the target asked, the target finds `never-existed`; that notice waits for the source's true cause.
 import { capturedPaths } from '../../../runtime/migration/captured.ts'
-import { NEVER_EXISTED } from '../../../runtime/lifecycle/exit.ts'
+import { NEVER_EXISTED } from '../../../runtime/protocol/exit.ts'
 import type { Timers } from '../../../runtime/contracts/clock.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 
 /** How long after a move its source goes on watching. */

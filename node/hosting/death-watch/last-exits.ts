@@ -1,6 +1,6 @@
 // A bounded cache of recent root exits, for watchers that subscribe late.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 
 /** Maximum cached exits. */
 export const exitsKeptMax = 1_024

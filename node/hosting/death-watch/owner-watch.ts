@@ -1,8 +1,8 @@
 // Stops a root when its remote owner ends.
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { shutdownMsDefault } from '../../../supervisors/supervision-spec.ts'
-import type { Host } from '../../../runtime/cell.ts'
-import type { HomeEntry } from '../threads/directory/home-table.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
+import type { HomeEntry } from '../directory/home-table.ts'
 
 /** Watches the root's owner, if any. After a move, the target node sets up its own watch. */
 export function watchOwner(host: Host, entry: HomeEntry): void {

@@ -1,6 +1,6 @@
 // The node's one table of remote watches: by path, the watchers with the claim that each means, and who reports the exit.
 import { isNode } from '../../../transports/link/id-translation.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 
 /** A serializable watcher: an actor by path, a callback by thread and id, or a node with its latest request id. */
 export type RemoteWatcher =

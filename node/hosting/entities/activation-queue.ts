@@ -1,8 +1,8 @@
 // A FIFO queue of requests waiting for activation capacity.
-import { Deadline } from '../../../runtime/scheduling/timer-queue.ts'
-import { outsideOfActors } from '../../../runtime/context.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import { Deadline } from '../../../runtime/time/timer-queue.ts'
+import { outsideOfActors } from '../../../runtime/cell/context.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 /** Requests that wait on one node for room to activate an entity. */
 export const activationWaitersMax = 10_000

@@ -1,6 +1,6 @@
 // An active entity, and the per-type LRU list that holds it.
-import { Children } from '../../../runtime/children.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import { Children } from '../../../runtime/cell/children.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 
 export class Activation {

@@ -1,5 +1,5 @@
 // What other parts need of a thread's activation table. It imports types only, so that a worker's bootstrap does not load the kernel.
-import type { Cell, Host } from '../../../runtime/cell.ts'
+import type { Cell, Host } from '../../../runtime/cell/cell.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 
 export interface PassivationStatus {

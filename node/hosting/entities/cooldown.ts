@@ -1,7 +1,7 @@
 // Backs off reactivation of a failed entity, so that a poison message cannot cause a tight loop.
-import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import { backoffMs } from '../../../runtime/time/backoff.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 
 /** Initial cooldown; doubles with each failure. */
 export const cooldownMsMin = 1_000

@@ -1,8 +1,8 @@
 // Options of an entity type: activation limit, idle timeout and placement.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { readPlace } from '../threads/placement/place.ts'
-import type { Place, PlaceRequest } from '../threads/placement/place.ts'
+import { readPlace } from '../thread-placement/place.ts'
+import type { Place, PlaceRequest } from '../thread-placement/place.ts'
 
 /** Default activation limit per type: 60 to 170 MB with small states. */
 export const residentMaxDefault = 100_000

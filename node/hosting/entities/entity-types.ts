@@ -1,10 +1,10 @@
 // A node's entity types, with their options, counters and activation limits.
-import { Fault } from '../../../runtime/fault.ts'
-import { pathBytesMax } from '../../../runtime/path.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { pathBytesMax } from '../../../runtime/contracts/path.ts'
 import { checkResidentMax, readEntityOptions } from './entity-options.ts'
-import { decodeKey } from '../../../runtime/entity-key.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { Exit } from '../../../runtime/lifecycle/exit.ts'
+import { decodeKey } from '../../../runtime/contracts/entity-key.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
+import type { Exit } from '../../../runtime/protocol/exit.ts'
 import type { EntityOptions, EntityRules } from './entity-options.ts'
 
 /** Default for the node option `residentMax`, across all types: 0.6 to 1.7 GB. */

@@ -1,6 +1,6 @@
 // Entity details and per-type statistics for admin commands.
 import { activeEntities } from './active-entities.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 import type { ActivationLru } from './activation.ts'
 

@@ -1,12 +1,12 @@
 // Notices the handlers and workflow steps of a thread that wait without end, and reports them to the node's `HungTable`.
-import { outOfContext } from '../../../runtime/context.ts'
-import { readersOf } from '../../../runtime/work/activities.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
+import { readersOf } from '../../../runtime/handlers/activities.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { endedByOperator, endHung, hungMsDefault, isHung, isWaiting, lossesOf } from './hung-handler.ts'
-import type { Cell, Host } from '../../../runtime/cell.ts'
+import type { Cell, Host } from '../../../runtime/cell/cell.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { HungItem, StuckRequest } from '../../../runtime/contracts/stuck.ts'
-import type { Envelope } from '../../../runtime/messaging/envelope.ts'
+import type { Envelope } from '../../../runtime/protocol/envelope.ts'
 
 export const hangCheckMs = 1_000
 

@@ -1,8 +1,8 @@
 // Decides whether an actor's running handler hangs, and ends it.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { kill } from '../../../runtime/lifecycle/termination.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import { timeoutMsDefault } from '../../../runtime/protocol/ask-timeout.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { HungItem, StuckRequest } from '../../../runtime/contracts/stuck.ts'
 
 /** How long a handler or a step may run without progress before it is listed as hung, unless its definition has `stuckMs`. */

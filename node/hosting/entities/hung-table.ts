@@ -1,6 +1,6 @@
 // Lists and logs the hung handlers and steps of all of a node's threads.
 import { hangCheckMs } from './hang-monitor.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { HungItem } from '../../../runtime/contracts/stuck.ts'
 
 /** An item that is no longer reported has been lost with its thread. */

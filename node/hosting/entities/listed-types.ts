@@ -1,7 +1,7 @@
 // The entity types that a service with lasting storage will have at its next start. Nothing would resume the timers,
 // reliable messages and runs of another type, so the service stores nothing for it.
-import { Fault } from '../../../runtime/fault.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 
 export class ListedTypes {

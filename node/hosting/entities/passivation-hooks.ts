@@ -1,7 +1,7 @@
 // Persistence hooks that run before passivation.
 import { isQuiet } from '../../../runtime/durable/passivation-check.ts'
 import { snapshotOnSleepMin } from '../../../runtime/durable/durable-context.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 
 export interface PassivationHooks {
   /** Whether the actor has no writes in flight. */

@@ -1,6 +1,6 @@
 // Decides whether and when an entity can be passivated.
-import { enlisted, traced } from '../../../runtime/cell-flags.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import { enlisted, traced } from '../../../runtime/cell/cell-flags.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 
 /**
  * What prevents passivation: `busy` running, starting, stopping or suspended · `mail` queued messages or signals ·

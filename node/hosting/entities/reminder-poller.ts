@@ -1,5 +1,5 @@
 // Polls the journal and activates entities that have due reminders or undelivered reliable messages.
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Journal, WakeTime } from '../../../runtime/contracts/journal.ts'
 

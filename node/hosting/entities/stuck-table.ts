@@ -1,9 +1,9 @@
 // Lists the stuck work of a node's actors, and asks them to retry it at a pace that leaves room for healthy work.
-import { outsideOfActors } from '../../../runtime/context.ts'
+import { outsideOfActors } from '../../../runtime/cell/context.ts'
 import { stuckRetryMsBounds } from '../../../runtime/contracts/stuck.ts'
-import { stuckName } from '../../../runtime/durable/system-messages.ts'
+import { stuckName } from '../../../runtime/protocol/system-messages.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { StuckItem, StuckReport, StuckRequest } from '../../../runtime/contracts/stuck.ts'
 

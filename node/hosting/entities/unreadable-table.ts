@@ -1,8 +1,8 @@
 // Counts and logs a node's entities whose records the loaded code cannot read, as after a return to an older release.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
-import type { Host } from '../../../runtime/cell.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** How long a failure counts, so that an alert lasts from one request to the next. */
 const countedMs = 600_000

@@ -3,7 +3,7 @@ import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
 import { expandChain, ProxiedAsk } from '../../../transports/rpc/request-proxy.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
 import type { Ask } from '../../../runtime/messaging/ask.ts'
-import type { Origin } from '../../../runtime/messaging/envelope.ts'
+import type { Origin } from '../../../runtime/protocol/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
 /** The wire form of an ask's reply address. */

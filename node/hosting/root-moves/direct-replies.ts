@@ -3,8 +3,8 @@
 import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
 import { ProxiedAsk } from '../../../transports/rpc/request-proxy.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
-import { within } from '../../../runtime/scheduling/timeout.ts'
-import type { Origin } from '../../../runtime/messaging/envelope.ts'
+import { within } from '../../../runtime/time/timeout.ts'
+import type { Origin } from '../../../runtime/protocol/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 import type { CarriedAsk, CarriedAsks } from './carried-asks.ts'
 

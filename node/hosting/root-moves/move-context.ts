@@ -3,9 +3,9 @@ import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import type { CaptureContext } from '../../../runtime/migration/capture.ts'
-import type { Origin } from '../../../runtime/messaging/envelope.ts'
+import type { Origin } from '../../../runtime/protocol/envelope.ts'
 import type { RestoreContext } from '../../../runtime/migration/restore.ts'
-import type { RootHost } from '../threads/root-host.ts'
+import type { RootHost } from '../root-host.ts'
 
 /**
  * @param target a thread, or a node as a negative number

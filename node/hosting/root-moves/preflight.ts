@@ -1,11 +1,11 @@
 // The preflight check of a move: the subtree's size, the definitions it needs, and any obstacle.
 import { findCaptureFault, findPinnedFault } from '../../../runtime/migration/capture-validation.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isRemoteChildProxy } from '../../../runtime/lifecycle/remote-child-proxy.ts'
 import { subtree } from '../../../runtime/migration/quiesce.ts'
-import type { Cell } from '../../../runtime/cell.ts'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** Actors measured; the size of the rest is extrapolated. */
 export const weighedActorsMax = 1_000

@@ -1,25 +1,25 @@
 // The source side of every move: quiesce, fence, capture, transfer, then commit or abort. Thread moves and node moves
 // differ only in their commit strategy.
 import { CarriedAsks } from './carried-asks.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { SenderFence } from '../../../transports/routing/sender-fence.ts'
-import { busy, halting, starting } from '../../../runtime/cell-flags.ts'
+import { busy, halting, starting } from '../../../runtime/cell/cell-flags.ts'
 import { capture } from '../../../runtime/migration/capture.ts'
 import { captureContextOf } from './move-context.ts'
 import { findPinnedFault, findUnmovableFault } from '../../../runtime/migration/capture-validation.ts'
 import { deadLetterFault } from '../../../runtime/messaging/router.ts'
-import { isWithin } from '../../../runtime/path.ts'
+import { isWithin } from '../../../runtime/contracts/path.ts'
 import { quiesce, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
-import { unlessAborted, withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import { unlessAborted, withTimeout } from '../../../runtime/time/timeout.ts'
 import { bypassProxies } from './direct-replies.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 import type { CapturedSubtree } from '../../../runtime/migration/captured-subtree.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { MoveOutcome } from '../thread-rpc/thread-protocol.ts'
-import type { RootHost } from '../threads/root-host.ts'
+import type { RootHost } from '../root-host.ts'
 
 /** Timeout for responses from other runtimes during a move. */
 export const arriveMsMax = 10_000

@@ -1,7 +1,7 @@
 // Validates a captured subtree received from another node.
-import { Fault } from '../../../runtime/fault.ts'
-import { isPath } from '../../../runtime/path.ts'
-import { isCount } from '../../../runtime/predicates.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { isPath } from '../../../runtime/contracts/path.ts'
+import { isCount } from '../../../runtime/base/predicates.ts'
 import type { CarriedAsk } from './carried-asks.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 

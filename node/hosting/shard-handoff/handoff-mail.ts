@@ -1,7 +1,7 @@
 // The messages that follow an entity to its shard's new owner: its mailbox, and what it sent that is still undelivered.
 // Each runtime on the way stores them here, and the last one delivers them before the entity accepts anything else.
 import { CarriedAsks } from '../root-moves/carried-asks.ts'
-import { Envelope } from '../../../runtime/messaging/envelope.ts'
+import { Envelope } from '../../../runtime/protocol/envelope.ts'
 import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { SenderFence } from '../../../transports/routing/sender-fence.ts'
 import { deliver, rejectUndeliverable } from '../../../runtime/messaging/router.ts'
@@ -10,7 +10,7 @@ import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { envelopeOf, ownAskId, reportUnsent, sendMessage } from './handoff-message.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { CarriedPositions } from '../../../runtime/durable/keys/ask-order.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 import type { HandoffMessage } from './handoff-message.ts'

@@ -1,17 +1,17 @@
 // The wire form of one message that follows its entity to another thread or node.
 import { Ask } from '../../../runtime/messaging/ask.ts'
-import { Envelope } from '../../../runtime/messaging/envelope.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Envelope } from '../../../runtime/protocol/envelope.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
 import { isCarriedAsk } from '../root-moves/validate-capture.ts'
-import { isPath } from '../../../runtime/path.ts'
+import { isPath } from '../../../runtime/contracts/path.ts'
 import { originOfCarried } from '../root-moves/carried-asks.ts'
 import { rejectUndeliverable } from '../../../runtime/messaging/router.ts'
 import type { CarriedAsk, CarriedAsks } from '../root-moves/carried-asks.ts'
 import type { ShardMark } from '../../../runtime/cluster/commands/command.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
-import type { Origin } from '../../../runtime/messaging/envelope.ts'
+import type { Origin } from '../../../runtime/protocol/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
 export interface HandoffMessage {

@@ -1,14 +1,14 @@
 // Stops a busy entity between two messages for a shard handoff, and takes its mailbox for the new owner.
-import { committing, detached, ended, halting, paused, quiescePending } from '../../../runtime/cell-flags.ts'
+import { committing, detached, ended, halting, paused, quiescePending } from '../../../runtime/cell/cell-flags.ts'
 import { capturePositions, positionsName } from '../../../runtime/durable/keys/ask-order.ts'
 import { drop } from '../../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import { finish, halt } from '../../../runtime/lifecycle/termination.ts'
-import { STOPPED } from '../../../runtime/lifecycle/exit.ts'
-import { Envelope } from '../../../runtime/messaging/envelope.ts'
-import { backgroundWorkOf } from '../../../runtime/work/running-work.ts'
+import { STOPPED } from '../../../runtime/protocol/exit.ts'
+import { Envelope } from '../../../runtime/protocol/envelope.ts'
+import { backgroundWorkOf } from '../../../runtime/handlers/running-work.ts'
 import { handoffStopMsMax } from './timings.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 
 /** If its handler does not end in time, the entity resumes until the handoff tries again. */
 export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void): void {

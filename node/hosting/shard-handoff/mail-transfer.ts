@@ -6,7 +6,7 @@ import { introduceSuccessor } from '../root-moves/direct-replies.ts'
 import { HandoffOutcomes } from './handoff-outcomes.ts'
 import { envelopeOf, ownAskId, reportUnsent, sendMessage } from './handoff-message.ts'
 import type { Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { RootHost } from '../threads/root-host.ts'
+import type { RootHost } from '../root-host.ts'
 import type { HandoffMessage } from './handoff-message.ts'
 import type { HandoffOutcome, WatchedFacts } from './handoff-outcomes.ts'
 

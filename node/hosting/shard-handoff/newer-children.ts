@@ -1,11 +1,11 @@
 // Finds a durable child of an entity that older code may be unable to read.
 // Records do not name their definition, so a child cannot be converted, and is judged by its versions and event names.
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { headsBelow } from '../../journal/heads-below.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Commit } from '../../../runtime/contracts/commit.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 
 const recordsAtOnce = 64

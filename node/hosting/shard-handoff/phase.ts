@@ -4,7 +4,7 @@
 // serving: some work was too long for the pause, or the new owner's index is behind, so the shard runs as before.
 // closing: the entities stop, and the shard goes to its new owner. It never serves here again, because its records may
 //          have been downgraded and its mailboxes sent on.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { handoffGraceMsMax, handoffRetryMs, indexWaitMs, pauseMsAfter, servingPerPause } from './timings.ts'
 
 export interface Handoff {

@@ -3,14 +3,14 @@ import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { typesIn } from '../../../runtime/cluster/placement/shard-hosts.ts'
 import { groupOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { downgradeStored } from '../../../runtime/durable/state/downgrade-stored.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { keyOf } from '../entities/entity-types.ts'
 import { headsBelow } from '../../journal/heads-below.ts'
 import { checkChildren } from './newer-children.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 
 const entitiesAtOnce = 64
 

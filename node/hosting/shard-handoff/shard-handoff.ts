@@ -1,6 +1,6 @@
 // Drives the handoffs of reassigned shards. This node is a shard's only writer until the council commits its `shed`.
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { newHandoff, nextHandoff } from './phase.ts'
 import {

@@ -6,18 +6,18 @@
 // - The node is stopping, and the work would not end before the deadline.
 //
 // Durations come from sampling the waiting shards, so a node without handoffs pays nothing for them.
-import { closed, ended } from '../../../runtime/cell-flags.ts'
+import { closed, ended } from '../../../runtime/cell/cell-flags.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { extendQueuedAsks } from '../../../runtime/messaging/ask-extension.ts'
-import { taskName } from '../../../runtime/messaging/call-message.ts'
+import { taskName } from '../../../runtime/protocol/call-message.ts'
 import { handlerNameOf } from '../../../runtime/messaging/unknown-message.ts'
-import { Deadline } from '../../../runtime/scheduling/timer-queue.ts'
-import { handlerAgeMs } from '../../../runtime/work/running-work.ts'
-import { endHold, hold } from '../../../runtime/scheduling/hold.ts'
+import { Deadline } from '../../../runtime/time/timer-queue.ts'
+import { handlerAgeMs } from '../../../runtime/handlers/running-work.ts'
+import { endHold, hold } from '../../../runtime/cell/hold.ts'
 import { handoffStopMsMax, holdLapseMs, pollMs } from './timings.ts'
-import type { Cell, Host } from '../../../runtime/cell.ts'
+import type { Cell, Host } from '../../../runtime/cell/cell.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
-import type { Envelope } from '../../../runtime/messaging/envelope.ts'
+import type { Envelope } from '../../../runtime/protocol/envelope.ts'
 
 /** The next run may take this many times as long as the longest one so far. */
 const margin = 1.25

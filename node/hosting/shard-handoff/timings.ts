@@ -1,7 +1,7 @@
 // The times of a shard handoff. All follow from the first two.
-import { invariant } from '../../../runtime/invariant.ts'
-import { timeoutMsDefault } from '../../../runtime/messaging/ask-timeout.ts'
-import { windDownMs } from '../../../runtime/work/running-work.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { timeoutMsDefault } from '../../../runtime/protocol/ask-timeout.ts'
+import { windDownMs } from '../../../runtime/handlers/running-work.ts'
 
 /** How often a closing shard is checked for active entities. */
 export const handoffRetryMs = 50

@@ -1,12 +1,12 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { threadTable } from './rpc-table.ts'
 import type { IdTranslator } from '../../../transports/link/id-translation.ts'
-import type { NodeDirectory } from '../threads/directory/node-directory.ts'
+import type { NodeDirectory } from '../directory/node-directory.ts'
 import type { Home } from '../../../transports/link/record.ts'
-import type { HomeEntry } from '../threads/directory/home-table.ts'
+import type { HomeEntry } from '../directory/home-table.ts'
 import type { EntityLookup, EntityStart, JournalRecovery } from './thread-protocol.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { JournalServer } from './journal/journal-server.ts'
 
 export interface MainThreadHandlerDeps {

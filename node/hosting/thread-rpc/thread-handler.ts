@@ -1,11 +1,11 @@
 // Dispatches the RPCs that every thread serves.
 import { threadTable } from './rpc-table.ts'
 import { countersOf } from '../threads/message-counters.ts'
-import { threadLoadOf } from '../threads/placement/root-load.ts'
+import { threadLoadOf } from '../thread-placement/root-load.ts'
 import { preflightOf } from '../root-moves/preflight.ts'
 import { rootAt } from '../root-moves/root-move.ts'
 import { activationStats } from '../entities/entity-view.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { explainFrom } from './unavailable.ts'
 import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { settingsTable } from '../threads/app-settings.ts'
@@ -17,7 +17,7 @@ import type { LinkRpcHandler } from '../../../transports/rpc/link-rpc.ts'
 import type { CommandRequest } from './command-protocol.ts'
 import type { Mover } from '../root-moves/thread/mover.ts'
 import type { RpcTable } from './rpc-table.ts'
-import type { RootHost } from '../threads/root-host.ts'
+import type { RootHost } from '../root-host.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
 /** Supplied lazily, because the endpoint needs the handler first. */

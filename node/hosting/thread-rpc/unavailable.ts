@@ -1,7 +1,7 @@
 // Faults for actors whose records are on nodes that cannot supply them.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
-import { missingHolders, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { missingHolders, shardKey } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ShardGroups } from '../../../runtime/cluster/placement/shard-of.ts'
 

@@ -1,7 +1,7 @@
 // Estimates the memory that the actors of a thread hold.
-import { estimateBytes } from '../../../runtime/diagnostics/state-size.ts'
+import { estimateBytes } from '../../../runtime/messaging/state-size.ts'
 import { subtree } from '../../../runtime/migration/quiesce.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
 /** What the runtime keeps for an actor and for a waiting message, besides the state and the payload. */

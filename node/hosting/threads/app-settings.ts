@@ -1,6 +1,6 @@
 // Gives actors in any thread their app's configuration and data folder.
-import { Fault } from '../../../runtime/fault.ts'
-import type { Self } from '../../../runtime/actor.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { Self } from '../../../runtime/definitions/actor.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 
 export interface AppSettings<C = unknown> {

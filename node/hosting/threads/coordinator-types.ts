@@ -1,12 +1,12 @@
 // Dependency and request types of the thread coordinator.
-import type { ActorDefinition } from '../../../runtime/definition.ts'
-import type { ChildOptions } from '../../../runtime/supervision.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
+import type { ChildOptions } from '../../../runtime/definitions/supervision.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { MoveStep } from '../root-moves/thread/mover.ts'
 import type { NodeLog } from '../../platform/logging/node-log.ts'
 import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
-import type { PlaceRequest } from './placement/place.ts'
+import type { PlaceRequest } from '../thread-placement/place.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Threads } from '../../../runtime/contracts/threads.ts'
 

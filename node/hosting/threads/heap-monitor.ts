@@ -1,5 +1,5 @@
 // Keeps a node's heaps within its memory budget: passivates entities first, then refuses activations, and ends a worker last.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { EntityPresence } from '../entities/active-entities.ts'
 

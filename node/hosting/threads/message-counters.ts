@@ -1,6 +1,6 @@
 // Per-thread message counters and their aggregation, including messages in flight between threads.
 import { OutboundHandler } from '../../../transports/routing/outbound.ts'
-import type { Audit } from '../../../runtime/diagnostics/accounting.ts'
+import type { Audit } from '../../../runtime/cell/diagnostics/accounting.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
 /** Messages between one thread and another, as one of the two has counted them. */

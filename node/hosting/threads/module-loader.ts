@@ -1,6 +1,6 @@
 // Loads modules on all threads before their definitions can be spawned.
-import { Fault } from '../../../runtime/fault.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { WorkerPool, PoolWorker } from './worker-pool.ts'
 import type { Definitions, PreparedModule } from '../../platform/modules/definitions.ts'
 

@@ -1,5 +1,5 @@
 // The `Threads` implementation for a node without workers.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Threads } from '../../../runtime/contracts/threads.ts'
 
 export const noThreads: Threads = {

@@ -1,7 +1,7 @@
 // Collects the message counters of all threads into one audit.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { countersOf, mergeCounters, trafficOf } from './message-counters.ts'
-import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
+import { withTimeout } from '../../../runtime/time/timeout.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { ThreadCounters, NodeAudit } from './message-counters.ts'
 import type { WorkerPool } from './worker-pool.ts'

@@ -1,6 +1,6 @@
 // The node's lease expiry in shared memory. The main thread writes it; workers check it before each turn.
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Runnable, Scheduler } from '../../../runtime/scheduling/scheduler.ts'
+import type { Runnable, Scheduler } from '../../../runtime/cell/scheduler.ts'
 
 /** How often a frozen worker checks for renewal: about a fifth of a heartbeat. */
 export const leasePollMs = 20

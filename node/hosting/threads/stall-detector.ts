@@ -1,5 +1,5 @@
 // Pure detector of blocked threads. The worker pool takes the samples and replaces the threads.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { ThreadUsage } from '../../../runtime/contracts/threads.ts'
 
 /** A thread blocked this long is replaced; detection and replacement take under two seconds in total. */

@@ -2,14 +2,14 @@
 //
 // A call for each root would be slow, so the threads first report which roots have something to finish. Those stop one
 // at a time. The idle roots between them stop together, unless a second report shows that one has received a message.
-import { STOPPED } from '../../../runtime/lifecycle/exit.ts'
+import { STOPPED } from '../../../runtime/protocol/exit.ts'
 import { concurrentStopsMax } from '../../../runtime/lifecycle/halt.ts'
-import { afterActorCode } from '../../../runtime/lifecycle/hook.ts'
+import { afterActorCode } from '../../../runtime/cell/hook.ts'
 import { hasNothingToFinish, stopPermanently } from '../../../runtime/lifecycle/termination.ts'
 import { shutdownFenceMsMax } from './endpoint.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { RootActivity, ThreadCalls } from '../thread-rpc/thread-protocol.ts'
-import type { HomeEntry } from './directory/home-table.ts'
+import type { HomeEntry } from '../directory/home-table.ts'
 import type { Endpoint } from './endpoint.ts'
 
 /** Keeps each call far below the size limit of a message. */

@@ -1,5 +1,5 @@
 // Validates a node's thread options.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { threadStallMsMax, threadStallMsMin } from './stall-detector.ts'
 import { threadsMax } from './worker-pool.ts'
 

@@ -1,7 +1,7 @@
 // Lists the work on one thread that a stopping node waits for, and ends it once the stop's deadline has come.
 import { killPermanently } from '../../../runtime/lifecycle/termination.ts'
 import { subtree } from '../../../runtime/migration/quiesce.ts'
-import { backgroundWorkOf, handlerAgeMs, requestWindDown } from '../../../runtime/work/running-work.ts'
+import { backgroundWorkOf, handlerAgeMs, requestWindDown } from '../../../runtime/handlers/running-work.ts'
 import { shutdownMsDefault } from '../../../supervisors/supervision-spec.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 

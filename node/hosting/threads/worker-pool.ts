@@ -1,13 +1,13 @@
 // A node's worker threads, by slot. Starts them, checks their liveness and keeps a spare ready as a replacement.
-import { Deadline } from '../../../runtime/scheduling/timer-queue.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { blamedOn } from './recovery/thread-faults.ts'
+import { Deadline } from '../../../runtime/time/timer-queue.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { blamedOn } from './thread-faults.ts'
 import { detectStall, initialStallState, stallLimits } from './stall-detector.ts'
 import { settingsTable } from './app-settings.ts'
 import type { LogLevel } from '../../platform/logging/log-record.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Thread, ThreadUsage, Threads } from '../../../runtime/contracts/threads.ts'
-import type { ThreadStatus } from './placement/place.ts'
+import type { ThreadStatus } from '../thread-placement/place.ts'
 import type { StallState, StallLimits } from './stall-detector.ts'
 
 /** Worker threads of one node, the spare and the dedicated ones included. */

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { packageVersion } from '../../platform/version.ts'
 import { lostNodes } from '../cluster-monitor.ts'

@@ -1,7 +1,7 @@
 // A node's recent log entries, and its errors grouped by the line that threw, within a fixed size.
 import { pathToFileURL } from 'node:url'
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
-import { lineInStack, shortStack } from '../../../runtime/diagnostics/stack-head.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
+import { lineInStack, shortStack } from '../../../runtime/faults/stack-head.ts'
 import { logLevels } from '../../platform/logging/log-record.ts'
 import type { LogRecord } from '../../platform/logging/log-record.ts'
 

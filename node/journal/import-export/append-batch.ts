@@ -1,6 +1,6 @@
 // Appends records of many actors in batches during an import.
-import { pause } from '../../../runtime/scheduling/pause.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import { pause } from '../../../runtime/time/pause.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Append, Journal } from '../../../runtime/contracts/journal.ts'
 

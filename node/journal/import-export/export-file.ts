@@ -2,7 +2,7 @@
 import { encodingOf } from '../../platform/text-encoding.ts'
 import { crc32 } from 'node:zlib'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { diskReasonOf } from '../../../runtime/contracts/disk-fault.ts'
 import { exportLineMax, malformed } from './export-line.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'

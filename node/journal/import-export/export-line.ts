@@ -1,5 +1,5 @@
 // The JSON Lines export format: a header, one line per record or wake time, and a trailer.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isJournalId } from '../../../runtime/durable/keys/key-archive.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'

@@ -1,5 +1,5 @@
 // Appends exported records to a journal, skipping those already present.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { AppendBatch, batchRecordsMax } from './append-batch.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'

@@ -1,6 +1,6 @@
 // Exports a journal as JSON Lines, in log order.
-import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { cancelledFault } from '../../../runtime/time/timeout.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { actorGlob } from '../actor-glob.ts'
 import { actorOfStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { ExportWriter } from './export-file.ts'

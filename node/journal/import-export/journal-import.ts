@@ -1,7 +1,7 @@
 // Validates an export file and imports its records.
-import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
+import { cancelledFault } from '../../../runtime/time/timeout.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
 import { ExportReader } from './export-file.ts'
 import { parseLine } from './export-line.ts'
 import { Importer } from './importer.ts'

@@ -1,6 +1,6 @@
 // Marks a journal's folder during an offline import. An actor with only its first records would repeat finished work.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'

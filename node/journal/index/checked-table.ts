@@ -12,7 +12,7 @@
 // After a crash or a failure in between, the listed keys get the checksums of whatever values they have.
 import { crc32 } from 'node:zlib'
 import { openLevelTable } from './level-table.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { modifiedMs } from '../../platform/system/modified-time.ts'
 import { indexDamaged, indexOutdated } from './record-index.ts'

@@ -1,6 +1,6 @@
 // A FIFO lock that serializes access to the index.
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 export class IndexLock {
   /** A task failed on index damage that was not repaired. */

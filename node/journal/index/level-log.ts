@@ -1,5 +1,5 @@
 // Checks LevelDB's write-ahead log before opening, because LevelDB silently skips corrupt blocks.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import { addToCrc, crcStart, storedCrc } from './level-crc.ts'
 

@@ -1,6 +1,6 @@
 // Implements `Table` with LevelDB.
 import { checkLevelLogs } from './level-log.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import type { ClassicLevel } from 'classic-level'
 import type { Table, TableChange, TableEntry, TableRange } from './table.ts'

@@ -1,5 +1,5 @@
 // The index derived from the log: heads, pages, full states, tags and wake times in one table.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { changeActor, wantsLastPage, wantsPageKeys, wantsWholeKeys } from './actor-changes.ts'
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts'
 import { decodeHead } from './head.ts'

@@ -1,5 +1,5 @@
 // Group commit: batches the appends that arrive during a sync into the next sync.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { closed, describeRecord, tooLarge } from '../append-faults.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
 import { idLengthMax, journalWaitingBytesMax, tagBytesMax, frameBytesMax } from './layout.ts'

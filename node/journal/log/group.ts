@@ -1,6 +1,6 @@
 // Encodes records that are synced together as one frame.
 import { crc32 } from 'node:zlib'
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import {
   frameHeaderBytes,
   frameMagicNumber,
@@ -12,7 +12,7 @@ import {
   recordHeaderBytes,
 } from './layout.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 
 export type Done = (fault: Fault | undefined) => void
 

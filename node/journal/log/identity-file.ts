@@ -1,11 +1,11 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
 import { replaceDurably } from '../../../runtime/contracts/disk-writes.ts'
-import { isRecord } from '../../../runtime/predicates.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
+import { isRecord } from '../../../runtime/base/predicates.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
 import { damaged, foreign, newer } from './log-faults.ts'
 import { readBytes } from '../../../runtime/contracts/disk-reads.ts'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 

@@ -1,5 +1,5 @@
 // Faults for opening and writing the log.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { journalWaitingBytesMax } from './layout.ts'
 import { descriptorShortage, lacksDescriptors } from '../../../runtime/contracts/disk-fault.ts'
 import type { LogIdentity } from './segment-header.ts'

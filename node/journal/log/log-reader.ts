@@ -1,5 +1,5 @@
 // Reads durable records by position.
-import { partitionPoint } from '../../../runtime/binary-search.ts'
+import { partitionPoint } from '../../../runtime/base/binary-search.ts'
 import { readRecords } from './frame.ts'
 import { SegmentScan } from './segment-scan.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
@@ -7,7 +7,7 @@ import type { Frame } from './frame.ts'
 import type { Gap } from './segment-scan.ts'
 import type { LogHole, StoredRecord } from './stored-record.ts'
 import type { Segment } from './segment.ts'
-import type { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import type { Mutex } from '../../../runtime/base/mutex.ts'
 
 export interface ReaderDeps {
   readonly disk: DurableDisk

@@ -6,7 +6,7 @@ import { failed, failedBefore, full, writeDiscarded } from './log-faults.ts'
 import { Segment } from './segment.ts'
 import { diskErrorKindOf } from '../../../runtime/contracts/disk-fault.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Group } from './group.ts'
 import type { LogIdentity } from './segment-header.ts'
 

@@ -1,7 +1,7 @@
 // The segment header: the log's identity, the segment's range and the previous segment's length.
 import { crc32 } from 'node:zlib'
-import { ByteReader } from '../../../runtime/bytes/byte-reader.ts'
-import { ByteWriter } from '../../../runtime/bytes/byte-writer.ts'
+import { ByteReader } from '../../../runtime/base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../../runtime/base/bytes/byte-writer.ts'
 import { formatVersion, segmentHeaderBytes, segmentMagic } from './layout.ts'
 
 export interface LogIdentity {

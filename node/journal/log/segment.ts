@@ -1,5 +1,5 @@
 // In-memory metadata of one log file, with a sparse index from positions to offsets.
-import { partitionPoint } from '../../../runtime/binary-search.ts'
+import { partitionPoint } from '../../../runtime/base/binary-search.ts'
 import { segmentHeaderBytes, segmentName } from './layout.ts'
 import { isCompacted } from './segment-header.ts'
 import type { SegmentHeader } from './segment-header.ts'

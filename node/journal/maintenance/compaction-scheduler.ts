@@ -1,7 +1,7 @@
 // Schedules and throttles background compaction, and serializes it with manual requests.
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { checkCancelled, Compactor, maintenanceCancelled } from './compactor.ts'
-import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../runtime/time/timeout.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Compacted, CompactorOptions, CompactorDeps } from './compactor.ts'

@@ -1,6 +1,6 @@
 // Uses the index to decide which records compaction drops from the log.
 import { abortSignalOf } from './abort-signal.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isSuperseded } from '../index/head.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Checkpointer } from '../index/checkpointer.ts'

@@ -1,5 +1,5 @@
 // Rebuilds a damaged index from the log: all of it or, while the log has a gap, one actor's entries.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { advance, newHead } from '../index/head.ts'
 import { damaged } from '../damage-tracker.ts'
 import { TailRecord } from '../tail.ts'

@@ -1,7 +1,7 @@
 // Opens a journal folder for administration while its node is stopped.
 import { hostCodec } from '../host-codec.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { openJournal } from '../open-journal.ts'
 import { readIdentity } from '../log/identity-file.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'

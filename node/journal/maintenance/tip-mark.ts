@@ -1,6 +1,6 @@
 // Notes how far a lone node's log has reached. After a crash, the index can be far behind, and there is no mirror, so
 // nothing else would show that the log has lost its end.
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import type { DiskFile, DurableDisk } from '../../../runtime/contracts/disk.ts'
 import {
   createEndMark,

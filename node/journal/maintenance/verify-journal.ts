@@ -1,6 +1,6 @@
 // Verifies a journal's storage, then each actor's sequence numbers, epochs and bodies.
-import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { cancelledFault } from '../../../runtime/time/timeout.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
 import { findingsMax } from './maintenance.ts'
 import { headsBelow } from '../heads-below.ts'

@@ -1,5 +1,5 @@
 // The lock-file protocol: at most one process holds a folder, and a dead holder's lock can be taken over.
-import { tryParseJson } from '../parse-json.ts'
+import { tryParseJson } from '../json/parse-json.ts'
 import type { ProcessIdentity } from '../process-identity.ts'
 
 /** Bounds the attempts and the chain of dead successors. Each step requires another process to start or die. */

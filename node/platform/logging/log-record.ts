@@ -1,11 +1,11 @@
 // Turns a runtime's events into log records.
 import { referenceNote } from '../../../runtime/faults/bug-reports.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { shortStack } from '../../../runtime/diagnostics/stack-head.ts'
-import { plain } from '../plain.ts'
-import { contextErrand, contextMessage } from '../../../runtime/context.ts'
-import type { EventKind, LifecycleEvent } from '../../../runtime/diagnostics/event-log.ts'
-import type { Plain } from '../plain.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { shortStack } from '../../../runtime/faults/stack-head.ts'
+import { plain } from '../json/plain.ts'
+import { contextErrand, contextMessage } from '../../../runtime/cell/context.ts'
+import type { EventKind, LifecycleEvent } from '../../../runtime/cell/diagnostics/event-log.ts'
+import type { Plain } from '../json/plain.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
 /** Characters kept of a log message or stack. */

@@ -1,8 +1,8 @@
 // A node's log: validates the options and passes the records of all threads to the sink.
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { followLog, logLevels } from './log-record.ts'
-import { outsideOfActors } from '../../../runtime/context.ts'
+import { outsideOfActors } from '../../../runtime/cell/context.ts'
 import { stderrLogger, stderrSink } from './stderr-sink.ts'
 import type { LogLevel, LogRecord } from './log-record.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'

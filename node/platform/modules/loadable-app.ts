@@ -1,6 +1,6 @@
 // The part of an app that the module loader needs, in every thread.
-import { Fault } from '../../../runtime/fault.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 
 /** An operator's request to move a root to another node. */
 export interface AppMove {

@@ -1,7 +1,7 @@
 // Ends a resource that is a child process. Node's own disposer sends a signal and does not wait.
 import type { ChildProcess } from 'node:child_process'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
-import type { Flush } from '../../../runtime/lifecycle/stream-disposal.ts'
+import type { Flush } from '../../../runtime/cell/resources/stream-disposal.ts'
 
 const inputMsMax = 30_000
 const pipeMs = 1_000

@@ -1,10 +1,10 @@
 // Disposes a resource that is a listening server, with the connections that it has accepted. Closing a server only
 // stops it from accepting, so the code of an actor that has ended would go on answering them.
-import { disposeStream, lingerMs, socketDueMs } from '../../../runtime/lifecycle/stream-disposal.ts'
+import { disposeStream, lingerMs, socketDueMs } from '../../../runtime/cell/resources/stream-disposal.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
 import type { WebSocket, WebSocketServer } from 'ws'
-import type { Flush, Guard } from '../../../runtime/lifecycle/stream-disposal.ts'
+import type { Flush, Guard } from '../../../runtime/cell/resources/stream-disposal.ts'
 
 const connectionsOf = new WeakMap<Server, Connections>()
 

@@ -1,5 +1,5 @@
 // Teaches the kernel to dispose the resources that are servers or child processes, whose modules it does not import.
-import { resourceKinds } from '../../../runtime/lifecycle/resources.ts'
+import { resourceKinds } from '../../../runtime/cell/resources/resources.ts'
 import { disposeProgram, followProgram, isProgram } from './program-disposal.ts'
 import {
   acceptedDuring,
@@ -9,7 +9,7 @@ import {
   isServer,
   isWebSocketServer,
 } from './server-disposal.ts'
-import type { ResourceKind } from '../../../runtime/lifecycle/resources.ts'
+import type { ResourceKind } from '../../../runtime/cell/resources/resources.ts'
 
 const systemResources: ResourceKind = {
   follow(opening) {

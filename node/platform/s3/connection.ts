@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
 import { FetchHttpHandler } from '@smithy/fetch-http-handler'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { retryAfter, s3Fault } from './failures.ts'
 import type { GetObjectCommandOutput, S3ClientConfig } from '@aws-sdk/client-s3'
 

@@ -1,6 +1,6 @@
 // Turns the errors of S3 into faults, and decides which requests the SDK repeats.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import type { S3ClientConfig, S3ServiceException } from '@aws-sdk/client-s3'
 

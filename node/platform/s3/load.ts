@@ -1,5 +1,5 @@
 // Loads the AWS SDK, which is optional. It is apart from the client, whose declarations must not need the SDK.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { S3Connection } from './connection.ts'
 
 /** @throws {Fault} `library-missing` */

@@ -1,8 +1,8 @@
 // The `Clock` implementation backed by Node.js timers.
 // The global `performance` is a getter, which costs a third of a clock read.
 import { performance } from 'node:perf_hooks'
-import { queueOutOfContext } from '../../../runtime/context.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { queueOutOfContext } from '../../../runtime/cell/context.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 
 /** The Node.js timer limit, about 24.8 days. Longer timers fire immediately. */

@@ -3,7 +3,7 @@ import { close, fdatasync, fstat, ftruncate, read, write, writeSync } from 'node
 import { checkOffset, diskFault } from '../../../runtime/contracts/disk-fault.ts'
 import { systemDiskFault } from '../disk-errors.ts'
 import type { DiskFile } from '../../../runtime/contracts/disk.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 
 /**
  * Writes up to this size are synchronous: copying to the page cache costs no more than a thread-pool round trip,

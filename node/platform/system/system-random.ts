@@ -1,6 +1,6 @@
 // The unseeded `Random` implementation. Its numbers come from the system's cryptographic source, because ids and
 // `self.random` use them, and the outputs of `Math.random` reveal its later ones.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { setReferenceSource } from '../../../runtime/faults/bug-reports.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 

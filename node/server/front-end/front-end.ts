@@ -2,7 +2,7 @@
 import { request as httpRequest } from 'node:http'
 import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { appInvalid } from '../../platform/modules/loadable-app.ts'
 import { OtherBuilds } from './other-builds.ts'
 import { findFile, sendFile } from './static-files.ts'

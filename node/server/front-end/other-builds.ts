@@ -2,7 +2,7 @@
 // node of the other release for its scripts, and a page that stays open may ask after its release has left.
 import { readdir, readFile } from 'node:fs/promises'
 import { extname, sep } from 'node:path'
-import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../runtime/time/timeout.ts'
 import { findFile, memoryFile } from './static-files.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { StaticFile } from './static-files.ts'

@@ -1,7 +1,7 @@
 // Merges the path, the query and the body of a request into a command's input.
 import { isDeepStrictEqual } from 'node:util'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { fromText, isJsonValue } from '../../commands/framework/validate-input.ts'
 import { literal } from '../../console/parser/literal.ts'
 import { checkDepth } from './json.ts'

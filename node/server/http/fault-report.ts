@@ -1,10 +1,10 @@
 // Turns an error into the fault that a client gets, and logs what only the operator should read.
 import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { knownReference } from '../../../runtime/faults/bug-reports.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isShown } from '../../../runtime/faults/text-mark.ts'
 import { withoutCause, withReference } from '../../../runtime/faults/user-faults.ts'
-import { isOutage } from '../../../runtime/messaging/outage.ts'
+import { isOutage } from '../../../runtime/protocol/outage.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { logOf } from '../../apps/apps.ts'
 import { statusOf, toFault } from './fault-status.ts'

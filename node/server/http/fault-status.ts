@@ -1,5 +1,5 @@
 // Maps errors to faults, and fault codes to HTTP statuses.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { declaredStatusOf } from '../../../runtime/faults/declaration.ts'
 
 export function statusOf(fault: Fault): number {

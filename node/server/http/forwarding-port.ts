@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { bindAddress } from './listener.ts'
 import { processConnectionCap } from './limits/connection-cap.ts'
 import type { AddressInfo, Socket } from 'node:net'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { HttpOptions } from './http-options.ts'
 
 export class ForwardingPort {

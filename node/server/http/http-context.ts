@@ -1,6 +1,6 @@
 // What the routes and sockets of one server share.
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Caller } from '../../commands/framework/access.ts'
 import type { Node } from '../../node.ts'
 import type { ActorGateway } from './actor-gateway.ts'

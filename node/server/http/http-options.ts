@@ -1,5 +1,5 @@
 // The options of the HTTP server, and the rule that a routable address needs TLS or a proxy.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { AddressInfo } from 'node:net'
 
 /** The HTTP port when no address is given. If it is in use, a free port is taken. */

@@ -1,5 +1,5 @@
 // Reads and writes the JSON of requests and responses.
-import { roundingIn } from '../../platform/exact-numbers.ts'
+import { roundingIn } from '../../platform/json/exact-numbers.ts'
 import { requestInvalid } from './fault-status.ts'
 
 /** Nesting depth of a request's JSON. */

@@ -1,8 +1,8 @@
 // During a rollout, a client may use a command or message that only other nodes know, or read data that only they can
 // read. Such a node decides about access and input itself; this node only vouches for the caller's identity.
 import { definitionName, versionIn } from '../../../runtime/cluster/placement/hosting.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { toJson } from '../../platform/to-json.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { toJson } from '../../platform/json/to-json.ts'
 import { commandInput } from './command-input.ts'
 import { Peers } from '../../apps/toolkit/peers.ts'
 import type { CodeCatalog } from '../../cluster/releases/code-catalogs.ts'

@@ -3,7 +3,7 @@ import { isRef } from '../../../runtime/messaging/ref.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../../transports/codec/exact-json.ts'
 import { requestInvalid } from './fault-status.ts'
 import { checkCharacters, checkDepth } from './json.ts'
-import { toReplyJson } from '../../platform/reply-json.ts'
+import { toReplyJson } from '../../platform/json/reply-json.ts'
 import type { Codec } from '../../client/protocol.ts'
 
 /** Undefined is plain JSON. @throws {Fault} `request-invalid` */

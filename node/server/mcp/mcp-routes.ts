@@ -1,8 +1,8 @@
 // Offers each app's commands as an MCP server, over the Streamable HTTP transport without sessions.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { isRecord } from '../../../runtime/predicates.ts'
-import { tryParseJson } from '../../platform/parse-json.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { isRecord } from '../../../runtime/base/predicates.ts'
+import { tryParseJson } from '../../platform/json/parse-json.ts'
 import { requestInvalid } from '../http/fault-status.ts'
 import { publicRoute } from '../http/http-context.ts'
 import { checkDepth, checkNumbers } from '../http/json.ts'

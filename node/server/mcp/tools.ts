@@ -2,8 +2,8 @@
 import { isReadOnly } from '../../commands/framework/signature.ts'
 import { schemaOf } from '../http/openapi/document.ts'
 import { convertSchema, hoist } from '../http/openapi/parts.ts'
-import { toJson } from '../../platform/to-json.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import { toJson } from '../../platform/json/to-json.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 
 /** A tool has one result, so a stream cannot be one. */

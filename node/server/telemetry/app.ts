@@ -1,7 +1,7 @@
 // Telemetry as an app: the Prometheus endpoint, and trace export if a collector is configured.
 import * as param from '../../commands/framework/param.ts'
 import { defineApp } from '../../apps/app.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { diskMetrics, watchDiskSpace } from './disk-space.ts'
 import { LatencyMetrics, operationsText } from './latency-metrics.ts'

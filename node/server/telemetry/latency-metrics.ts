@@ -3,9 +3,9 @@ import {
   addHistogram,
   emptyHistogram,
   latencyBoundsMs,
-} from '../../../runtime/diagnostics/handler-latency.ts'
+} from '../../../runtime/cell/diagnostics/handler-latency.ts'
 import { labelledDefinitionsMax } from './node-metrics.ts'
-import type { LatencyHistogram } from '../../../runtime/diagnostics/handler-latency.ts'
+import type { LatencyHistogram } from '../../../runtime/cell/diagnostics/handler-latency.ts'
 import type { DefinitionLatency, OperationStatistics } from '../../commands/admin/statistics/statistics.ts'
 
 const duration = 'troupe_handler_duration_seconds'

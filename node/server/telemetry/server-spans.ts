@@ -1,13 +1,13 @@
 // Gives each request, by HTTP or socket, a server span, and makes that span the parent of all that the request causes.
-import { withErrand } from '../../../runtime/context.ts'
-import { appTracing, inTrace } from '../../../runtime/diagnostics/active-trace.ts'
+import { withErrand } from '../../../runtime/cell/context.ts'
+import { appTracing, inTrace } from '../../../runtime/cell/diagnostics/active-trace.ts'
 import { bugIn } from '../../commands/admin/tracing/span-bug.ts'
 import { preciseNow, randomHex } from '../../commands/admin/tracing/span-recorder.ts'
 import { parseTraceParent, traceMetadata } from '../../commands/admin/tracing/trace-context.ts'
 import type { Span } from '@opentelemetry/api'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { Errand } from '../../../runtime/context.ts'
-import type { Metadata } from '../../../runtime/messaging/call-message.ts'
+import type { Errand } from '../../../runtime/cell/context.ts'
+import type { Metadata } from '../../../runtime/protocol/call-message.ts'
 import type { SpanBug } from '../../commands/admin/tracing/span-bug.ts'
 import type { RequestTrace, RequestTraces } from '../http/http-context.ts'
 

@@ -1,6 +1,6 @@
 // Reports the shards and stopped actors that lack their copies, and what restores them.
-import { inSyncMembers } from '../../../runtime/cluster/state/replica-set.ts'
-import { stoppedRootsOf } from '../../../runtime/cluster/state/stopped-roots.ts'
+import { inSyncMembers } from '../../../runtime/cluster/state/replicas/replica-set.ts'
+import { stoppedRootsOf } from '../../../runtime/cluster/state/replicas/stopped-roots.ts'
 import { acceptLossCommands } from '../../hosting/thread-rpc/unavailable.ts'
 import { findMissingData } from '../../stores/backup/missing-data.ts'
 import { problem, warning } from './finding.ts'

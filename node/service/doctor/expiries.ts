@@ -1,8 +1,8 @@
 // The credentials that an operator must replace before they expire, for `doctor` and for a gauge.
 import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { Fault } from '../../../runtime/fault.ts'
-import { within, expired } from '../../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { within, expired } from '../../../runtime/time/timeout.ts'
 import type { AppMetric } from '../../apps/app.ts'
 import type { Node } from '../../node.ts'
 import type { Finding } from './finding.ts'

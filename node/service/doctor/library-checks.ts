@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { problem } from './finding.ts'
 import type { Finding } from './finding.ts'
 

@@ -2,7 +2,7 @@
 import { defineCommand } from '../../apps/app-command.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Node } from '../../node.ts'
 import type { Finding } from './finding.ts'

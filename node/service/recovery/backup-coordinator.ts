@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { ArchiveCheck } from '../../stores/backup/continuous/archive-check.ts'
 import { tokensSetting } from '../../stores/backup/continuous/lineage.ts'
 import { nextCut, timeOfCut } from '../../stores/backup/continuous/timeline.ts'

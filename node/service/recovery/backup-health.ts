@@ -1,5 +1,5 @@
 // What a node knows about the state of the continuous backup, for its log, its metrics and `doctor`.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { Damage } from '../../stores/backup/continuous/archive-check.ts'
 

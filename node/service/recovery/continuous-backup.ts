@@ -1,7 +1,7 @@
 // `troupe serve --backup`: each trusted node uploads its own files, and the oldest of them coordinates.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { BackupServer } from '../../stores/backup/backup-server.ts'
 import { ArchiveAccess } from '../../stores/backup/continuous/archive-access.ts'
 import { backupFailed } from '../../stores/backup/continuous/archive.ts'

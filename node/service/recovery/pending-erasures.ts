@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { backupNewer, pendingErasuresName } from '../../stores/backup/manifest.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'

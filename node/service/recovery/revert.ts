@@ -1,6 +1,6 @@
 // revert: returns entities, or all of some types, to an earlier state.
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findMissingData, missingText } from '../../stores/backup/missing-data.ts'
 import { timeOf } from '../../commands/framework/date-text.ts'

@@ -1,5 +1,5 @@
 // service take-backup: an operator declares that this service has the right data for its backup location.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Recovery } from './recovery.ts'

@@ -4,7 +4,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { glob, readdir, readFile, rename, rm, stat, utimes } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { writeDurably } from './durable-copy.ts'
 

@@ -1,6 +1,6 @@
 // Checks the records in a copy of a journal folder.
 import { open } from 'node:fs/promises'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { DamageTracker } from '../../journal/damage-tracker.ts'
 import { frameHeadAt, readRecords } from '../../journal/log/frame.ts'
 import { frameHeaderBytes, segmentNumber } from '../../journal/log/layout.ts'

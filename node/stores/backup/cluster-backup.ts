@@ -1,5 +1,5 @@
 // Backs up all trusted members of a running cluster over the cluster's own transport.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { withCut } from './cut.ts'
 import { writeBackup } from './write-backup.ts'
 import type { BackupOptions, BackupSource } from './write-backup.ts'

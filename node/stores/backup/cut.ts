@@ -1,6 +1,6 @@
 // Takes snapshots of all nodes that together equal one power failure.
-import { Fault } from '../../../runtime/fault.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { missingText } from './missing-data.ts'
 import { settleAll } from './write-backup.ts'
 import { cutPauseMsMax } from './backup-server.ts'

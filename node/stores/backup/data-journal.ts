@@ -1,7 +1,7 @@
 // Finds the journal of a data folder, and refuses to begin an empty one beside a misplaced or unfinished copy.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 /** The journal's name until `store migrate --to` has verified it. */
 export const unfinishedJournalName = 'journal.unfinished'

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import { writeAll } from '../../../runtime/contracts/disk-writes.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { ignoreMissing } from '../../../runtime/contracts/disk-reads.ts'
 

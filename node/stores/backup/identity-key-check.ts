@@ -2,7 +2,7 @@
 import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { hasRecord } from './check-log.ts'
 import { readManifest } from './manifest.ts'
 import { chunksOf } from './write-backup.ts'

@@ -1,6 +1,6 @@
 // Encrypts the key of a service's users and secrets for a backup's manifest.
 import { randomBytes } from 'node:crypto'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import {
   FileCipher,
   saltBytes,

@@ -1,7 +1,7 @@
 // Finds and describes the records that a backup of a cluster's trusted members would lack.
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
-import { missingHolders, shardIn } from '../../../runtime/cluster/state/replica-set.ts'
+import { missingHolders, shardIn } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 
 const listedMax = 10

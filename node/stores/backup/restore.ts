@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { codeOf, systemDiskFault } from '../../platform/disk-errors.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { backupChunkBytesMax } from './file-snapshot.ts'
 import {
   appFolderFile,

@@ -1,7 +1,7 @@
 // Writes snapshots of node folders to a backup folder.
 import { basename, join, resolve } from 'node:path'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import {
   appFile,
   appFolderFile,
@@ -20,7 +20,7 @@ import { requireEmpty, writeDurably } from './durable-copy.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { checkLogs } from './check-log.ts'
 import { rm } from 'node:fs/promises'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import type { BackupFile, BackupSummary, FolderKind, Manifest } from './manifest.ts'
 import type { SealedKey } from './identity-key.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

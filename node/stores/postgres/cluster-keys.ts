@@ -1,7 +1,7 @@
 // The cluster's certificate authority and app key, which the database holds encrypted with the cluster secret.
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { Authority } from '../../cluster/trust/authority.ts'
 import { makeClusterId } from '../../cluster/trust/cluster-id.ts'
 import { FileCipher, saltBytes, scryptPowerDefault } from '../../cluster/trust/file-cipher.ts'

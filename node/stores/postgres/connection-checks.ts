@@ -1,5 +1,5 @@
 // Checks how a node is connected to PostgreSQL.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { pools, storeConnectionsMax } from './lanes.ts'
 import type { Database } from './database.ts'
 

@@ -1,6 +1,6 @@
 // Detects a database that has lost commits, after a restore or the promotion of an asynchronous standby.
 // A database always holds a prefix of its commits, so it is enough to look for the last ones that this node has seen.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { ObservedLease } from './council/lease-observer.ts'
 
 interface LeaseMark {

@@ -1,6 +1,6 @@
 // Translates driver errors into faults. The original is dropped, because it can reference the password.
 import { DatabaseError } from 'pg'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { storeConnectionsMax } from './lanes.ts'
 import type { StoreAddress } from '../../store-options.ts'
 

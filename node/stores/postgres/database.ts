@@ -7,7 +7,7 @@ import { databaseFault } from './database-faults.ts'
 import { lanes, LaneShare, pools } from './lanes.ts'
 import type { Lane, PoolName } from './lanes.ts'
 import type { Client, PoolClient, QueryConfig } from 'pg'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { StoreAddress } from '../../store-options.ts'
 
 const connectTimeoutMs = 5_000

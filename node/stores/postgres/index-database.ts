@@ -3,7 +3,7 @@ import { sharedTablesPolicy } from '../../features/queries/index.ts'
 import { IndexStatistics } from './index-statistics.ts'
 import { PostgresRecordTail } from './record-tail.ts'
 import { SqlIndexBuilder, unlessLocked } from './online-ddl.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import type { StoredRecord } from '../../../runtime/durable/state/replay.ts'
 import type { SafeTip } from './record-tail.ts'
 import type {

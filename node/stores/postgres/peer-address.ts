@@ -1,6 +1,6 @@
 // Where a node of a store listens for other nodes.
 import { isIP } from 'node:net'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { StoreOptions } from '../../store-options.ts'
 
 const loopback = /^(\/ip[46]\/|\[)?(localhost|::1|127(\.\d+){3})\b/

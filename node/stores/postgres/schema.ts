@@ -1,5 +1,5 @@
 // Checks the server, and creates or upgrades the schema.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { earlierMsDefault } from '../../cluster/trust/authority.ts'
 import { renewalSchema } from './council/renewal-schema.ts'
 import { Database } from './database.ts'

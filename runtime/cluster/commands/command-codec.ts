@@ -1,13 +1,13 @@
 // Encodes and decodes cluster commands and their results.
 import { describeThrown } from '../../faults/thrown.ts'
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { commandBytesMax } from '../raft/entry.ts'
 import { resultSchema } from './result-schema.ts'
 import { batchMax } from './command.ts'
-import { ByteReader } from '../../bytes/byte-reader.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
 import { requiredVersionOf } from '../state/cluster-version.ts'
 import { commandSchema } from './command-schema.ts'
-import { fromBytes, toBytes } from '../../bytes/schema.ts'
+import { fromBytes, toBytes } from '../../base/bytes/schema.ts'
 import type { CommandResult, Refusal } from './result.ts'
 import type { Claim, Command } from './command.ts'
 

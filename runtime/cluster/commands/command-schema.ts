@@ -1,11 +1,11 @@
 // Binary schema of commands in the council's log. Never change the meaning of an existing tag or field.
 import { batchMax, replicaUpdatesMax } from './command.ts'
 import * as field from '../state/field-schemas.ts'
-import { constant, enumOf, flag, list, optional, record, variants, uint } from '../../bytes/schema.ts'
+import { constant, enumOf, flag, list, optional, record, variants, uint } from '../../base/bytes/schema.ts'
 import { shardCount, shardGroupsMax } from '../placement/shard-of.ts'
 import { membersMax } from '../state/member.ts'
 import type * as commands from './command.ts'
-import type { BinarySchema } from '../../bytes/schema.ts'
+import type { BinarySchema } from '../../base/bytes/schema.ts'
 
 const claim = record<commands.Claim>({
   top: field.top,

@@ -3,7 +3,7 @@ import { homeBytes, homesBytesMax, homesMax, isMirrored } from '../state/home.ts
 import { memberUnknown, refused, siteOf } from './result.ts'
 import { councilLevels } from '../state/council-levels.ts'
 import { hasRejoinedDrained } from '../state/kept-drain.ts'
-import { noReplicas } from '../state/replica-set.ts'
+import { noReplicas } from '../state/replicas/replica-set.ts'
 import type { CommandResult, ClaimResult, Refusal } from './result.ts'
 import type { HomeCause } from '../state/change.ts'
 import type { Claim, ClaimHomes, HomeMark, RehomeHomes, ReleaseHomes, SettleHomes } from './command.ts'

@@ -1,7 +1,7 @@
 // Begins and ends the hold on the placement of shards. The caller rebalances afterwards.
-import { hasAllCopies } from '../state/held-placement.ts'
+import { hasAllCopies } from '../state/replicas/held-placement.ts'
 import { isOpen } from '../state/member.ts'
-import { holdersOf, shardKey } from '../state/replica-set.ts'
+import { holdersOf, shardKey } from '../state/replicas/replica-set.ts'
 import type { Member } from '../state/member.ts'
 import type { StateTables } from '../state/state-tables.ts'
 

@@ -2,14 +2,14 @@
 import { assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { groupOf } from '../placement/shard-of.ts'
 import { entityKey } from '../state/entity-setting.ts'
-import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../state/replica-set.ts'
+import { inSyncMembers, missingHolders, shardIn, shardKey, writerOf } from '../state/replicas/replica-set.ts'
 import { isTrusted } from '../state/member.ts'
 import { memberUnknown, refused } from './result.ts'
 import { endHold } from './placement-hold.ts'
 import { councilLevels } from '../state/council-levels.ts'
 import { isMirrored } from '../state/home.ts'
 import { isRetired } from '../state/kept-drain.ts'
-import { stoppedEpochOf } from '../state/stopped-roots.ts'
+import { stoppedEpochOf } from '../state/replicas/stopped-roots.ts'
 import type {
   AcceptLoss,
   RegisterJournal,
@@ -20,7 +20,7 @@ import type {
 } from './command.ts'
 import type { CommandResult } from './result.ts'
 import type { Member } from '../state/member.ts'
-import type { NodeJournal, ReplicaSet, SplitCopy } from '../state/replica-set.ts'
+import type { NodeJournal, ReplicaSet, SplitCopy } from '../state/replicas/replica-set.ts'
 import type { StateTables } from '../state/state-tables.ts'
 
 export function newJournal(node: string): NodeJournal {

@@ -2,7 +2,7 @@
 import { entityNameIn } from '../state/entity-setting.ts'
 import { isTrusted, keepsJournal } from '../state/member.ts'
 import { newJournal } from './replica-handlers.ts'
-import { replicaSetsVersion, shardKey } from '../state/replica-set.ts'
+import { replicaSetsVersion, shardKey } from '../state/replicas/replica-set.ts'
 import type { Member } from '../state/member.ts'
 import type { StateTables } from '../state/state-tables.ts'
 

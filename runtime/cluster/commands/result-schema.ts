@@ -2,9 +2,9 @@
 import { refusalCodes } from './result.ts'
 import { batchMax } from './command.ts'
 import * as field from '../state/field-schemas.ts'
-import { constant, list, optional, record, text, variants, uint, enumOf } from '../../bytes/schema.ts'
+import { constant, list, optional, record, text, variants, uint, enumOf } from '../../base/bytes/schema.ts'
 import type * as answers from './result.ts'
-import type { BinarySchema } from '../../bytes/schema.ts'
+import type { BinarySchema } from '../../base/bytes/schema.ts'
 
 /** Size limit of a rejection's reason. */
 const whyBytesMax = 256

@@ -1,13 +1,13 @@
 // Command handlers for an operator's drains, and for nodes that leave for good.
 // Invariant: a node leaves a replica set only while a remaining node is in sync, unless the root ends with the node.
 import { isRetired, keptDrainsMax, lastMemberOf } from '../state/kept-drain.ts'
-import { fateOf, setWithout } from '../state/retirement.ts'
+import { fateOf, setWithout } from '../state/replicas/retirement.ts'
 import { releaseHome } from './home-handlers.ts'
 import { assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { refused } from './result.ts'
 import { drain, releaseHold, up } from './status-handlers.ts'
 import type { DrainEnd } from '../state/kept-drain.ts'
-import type { Departure } from '../state/retirement.ts'
+import type { Departure } from '../state/replicas/retirement.ts'
 import type { StateTables } from '../state/state-tables.ts'
 import type { KeepDrain, Retire, Undrain } from './command.ts'
 import type { CommandResult } from './result.ts'

@@ -3,7 +3,7 @@ import { groupFor, releaseOf, shardGroupsVersion, typesIn } from '../placement/s
 import { councilLevels } from '../state/council-levels.ts'
 import { groupOf } from '../placement/shard-of.ts'
 import { entityNameIn } from '../state/entity-setting.ts'
-import { shardKey } from '../state/replica-set.ts'
+import { shardKey } from '../state/replicas/replica-set.ts'
 import { settingsMax } from './coordination-handlers.ts'
 import { noteShards, rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'

@@ -1,5 +1,5 @@
 // Faults raised by the council.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import type { Refusal } from '../raft/message.ts'
 
 /** @param attempted the message prefix, such as `Cannot commit a command` */

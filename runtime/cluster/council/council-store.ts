@@ -1,6 +1,6 @@
 // Durable storage for a voter's term, vote and log.
 import { writeAll } from '../../contracts/disk-writes.ts'
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { diskErrorKindOf } from '../../contracts/disk-fault.ts'
 import { damaged } from './council-faults.ts'
 import {

@@ -1,5 +1,5 @@
 // The council's interface: a replicated command log that every node applies in the same order. See `startCouncil`.
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 import type { Clock } from '../../contracts/clock.ts'
 import type { DurableDisk } from '../../contracts/disk.ts'
 import type { Random } from '../../contracts/random.ts'

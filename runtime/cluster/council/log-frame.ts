@@ -1,7 +1,7 @@
 // The council's file format: one frame per sync, with a checksum salted by position.
 import { crc32 } from 'node:zlib'
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import { readEntry } from '../raft/entry.ts'
 import { decodeSnapshot, encodeSnapshot, snapshotBytesMax } from '../raft/snapshot.ts'
 import type { Entry } from '../raft/entry.ts'

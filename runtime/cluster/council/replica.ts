@@ -1,7 +1,7 @@
 // The local replica: the state machine plus its deduplication sessions.
-import { invariant } from '../../invariant.ts'
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { invariant } from '../../base/invariant.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import { Sessions } from './sessions.ts'
 import { snapshotBytesMax } from '../raft/snapshot.ts'
 import type { CouncilMachine } from './council.ts'

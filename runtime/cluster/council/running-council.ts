@@ -1,6 +1,6 @@
 // Drives the Raft core with a clock, a store and a transport, and applies committed entries.
 import { commandTooLarge, ended, stopped } from './council-faults.ts'
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { decodeMessage, encodeMessage } from '../raft/message-codec.ts'
 import { commandBytesMax } from '../raft/entry.ts'
 import { isMessageAllowed } from '../raft/message-filter.ts'

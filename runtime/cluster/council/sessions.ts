@@ -1,7 +1,7 @@
 // Replicated client sessions that deduplicate each member's proposals.
-import { BoundedMap } from '../../bounded-map.ts'
-import type { ByteReader } from '../../bytes/byte-reader.ts'
-import type { ByteWriter } from '../../bytes/byte-writer.ts'
+import { BoundedMap } from '../../base/bounded-map.ts'
+import type { ByteReader } from '../../base/bytes/byte-reader.ts'
+import type { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import type { Proposal } from '../raft/entry.ts'
 
 /** Members whose proposals are remembered. */

@@ -1,5 +1,5 @@
 // A node's failure monitor: exchanges heartbeats, holds the lease and, on the leader, decides removals.
-import { nextTickMs } from '../../scheduling/next-tick.ts'
+import { nextTickMs } from '../../time/next-tick.ts'
 import { fullMeshMembersMax } from './heartbeat-peers.ts'
 import { RemovalCoordinator } from './removal-coordinator.ts'
 import { FailureDetector } from './detector.ts'

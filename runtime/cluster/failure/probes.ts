@@ -1,5 +1,5 @@
 // Indirect probing: asks peers to ping a suspected member, and serves their probes.
-import { BoundedMap } from '../../bounded-map.ts'
+import { BoundedMap } from '../../base/bounded-map.ts'
 import { probeHelpersMax } from './timing.ts'
 import type { Random } from '../../contracts/random.ts'
 import type { FailureMessage, Probe } from './failure-message.ts'

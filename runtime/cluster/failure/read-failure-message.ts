@@ -1,5 +1,5 @@
 // Validates failure detection messages from peers.
-import { isCount, isRecord } from '../../predicates.ts'
+import { isCount, isRecord } from '../../base/predicates.ts'
 import { suspicionsMax, phiMax } from './suspicion.ts'
 import type { Heartbeat, FailureMessage } from './failure-message.ts'
 import type { Suspicion } from './suspicion.ts'

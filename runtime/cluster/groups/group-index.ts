@@ -1,5 +1,5 @@
 // Group membership merged from all nodes, and its watchers.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 
 /** Group watchers per node. */
 export const groupWatchersMax = 10_000

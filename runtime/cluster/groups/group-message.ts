@@ -1,7 +1,7 @@
 // The group gossip protocol. Each node reports only its own entries.
-import { fromBytes, flag, list, record, toBytes, variants, uint, constant } from '../../bytes/schema.ts'
+import { fromBytes, flag, list, record, toBytes, variants, uint, constant } from '../../base/bytes/schema.ts'
 import * as field from '../state/field-schemas.ts'
-import type { BinarySchema } from '../../bytes/schema.ts'
+import type { BinarySchema } from '../../base/bytes/schema.ts'
 
 /** Changes of groups in one message between nodes. */
 export const deltaChangesMax = 1_024

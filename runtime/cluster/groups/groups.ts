@@ -1,6 +1,6 @@
 // Cluster-wide named sets of actors, replicated to every node by gossip.
-import { Fault } from '../../fault.ts'
-import { checkPath, isPath } from '../../path.ts'
+import { Fault } from '../../faults/fault.ts'
+import { checkPath, isPath } from '../../contracts/path.ts'
 import { RemoteEntries } from './remote-entries.ts'
 import { GroupIndex } from './group-index.ts'
 import { decodeGroupMessage, deltaChangesMax, encodeGroupMessage } from './group-message.ts'

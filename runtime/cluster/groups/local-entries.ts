@@ -1,5 +1,5 @@
 // This node's group entries, versioned so that peers can request missed changes.
-import { partitionPoint } from '../../binary-search.ts'
+import { partitionPoint } from '../../base/binary-search.ts'
 import { deltaBytesMax, deltaChangesMax } from './group-message.ts'
 import type { GroupChange, GroupDelta, DeltaRequest } from './group-message.ts'
 

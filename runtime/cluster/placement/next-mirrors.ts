@@ -3,7 +3,7 @@ import { isOpen, keepsJournal, isTrusted } from '../state/member.ts'
 import { domainKinds, domainOf } from './failure-domains.ts'
 import { textHash } from './text-hash.ts'
 import type { Member } from '../state/member.ts'
-import type { Redundancy } from '../state/redundancy.ts'
+import type { Redundancy } from '../state/replicas/redundancy.ts'
 
 /** Trusted members, with or without a journal, needed for mirroring: two nodes cannot fail over. */
 export const mirroredFrom = 3

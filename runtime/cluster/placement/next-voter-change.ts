@@ -1,7 +1,7 @@
 // Chooses the next single change to the council's voters.
 import { isTrusted } from '../state/member.ts'
 import { crowdingOf } from './failure-domains.ts'
-import { floorVoters } from '../state/redundancy.ts'
+import { floorVoters } from '../state/replicas/redundancy.ts'
 import type { Labelled } from './failure-domains.ts'
 import type { VoterChange } from '../council/council.ts'
 import type { Member } from '../state/member.ts'

@@ -1,5 +1,5 @@
 // Chooses the node for a new root.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { hosting } from './hosting.ts'
 import { Spread } from './spread.ts'
 import { acceptsRequestedRoots, isTrusted, isVisitor, journalMissing, keepsJournal } from '../state/member.ts'

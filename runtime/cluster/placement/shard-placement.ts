@@ -1,10 +1,10 @@
 // Decides who owns each shard now, given where its records are, and where it should go for balance.
 import { allocateByRelease, raiseNeeds, unmetNeeds } from './release-allocation.ts'
-import { shardKey, writerOf } from '../state/replica-set.ts'
+import { shardKey, writerOf } from '../state/replicas/replica-set.ts'
 import { isTrusted } from '../state/member.ts'
-import { heldNodesOf } from '../state/held-placement.ts'
-import type { HeldPlacement } from '../state/held-placement.ts'
-import type { ReplicaFacts } from '../state/replica-set.ts'
+import { heldNodesOf } from '../state/replicas/held-placement.ts'
+import type { HeldPlacement } from '../state/replicas/held-placement.ts'
+import type { ReplicaFacts } from '../state/replicas/replica-set.ts'
 import type { Release } from './release-allocation.ts'
 import type { Shard } from '../state/cluster-facts.ts'
 

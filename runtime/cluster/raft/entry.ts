@@ -1,6 +1,6 @@
 // Raft log entries and their encoding.
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 
 /** Bytes of a command. */
 export const commandBytesMax = 262_144

@@ -1,6 +1,6 @@
 // The Raft follower: accepts entries and snapshots from the leader.
 import { crc32 } from 'node:zlib'
-import { invariant } from '../../invariant.ts'
+import { invariant } from '../../base/invariant.ts'
 import { decodeSnapshot } from './snapshot.ts'
 import type { Append, Chunk } from './message.ts'
 import type { RaftState } from './raft-state.ts'

@@ -1,5 +1,5 @@
 // The Raft leader's state and behaviour for one term.
-import { nextTickMs } from '../../scheduling/next-tick.ts'
+import { nextTickMs } from '../../time/next-tick.ts'
 import { encodeVoters, entryBytes, newEntry } from './entry.ts'
 import { leaseEnd, quorumTime } from './leader-lease.ts'
 import { Progress } from './progress.ts'

@@ -1,6 +1,6 @@
 // Binary codec for Raft messages.
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import { readEntry, readProposal, writeProposal } from './entry.ts'
 import { chunkBytesMax, entriesAtOnceMax, messageBytesMax, refusals } from './message.ts'
 import { snapshotBytesMax } from './snapshot.ts'

@@ -1,5 +1,5 @@
 // The in-memory Raft log, with its snapshot, voter configurations and stable index.
-import { invariant } from '../../invariant.ts'
+import { invariant } from '../../base/invariant.ts'
 import { decodeVoters, entryBytes } from './entry.ts'
 import type { Entry } from './entry.ts'
 import type { Snapshot } from './snapshot.ts'

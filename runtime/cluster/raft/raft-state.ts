@@ -1,5 +1,5 @@
 // Raft state shared by all roles. Term, vote, log and commit index change only here.
-import { invariant } from '../../invariant.ts'
+import { invariant } from '../../base/invariant.ts'
 import { Outbox } from './outbox.ts'
 import type { CouncilTiming } from '../council/council.ts'
 import type { Entry } from './entry.ts'

@@ -1,5 +1,5 @@
 // The Raft core: a deterministic state machine without I/O.
-import { invariant } from '../../invariant.ts'
+import { invariant } from '../../base/invariant.ts'
 import { Election } from './election.ts'
 import { Follower } from './follower.ts'
 import { Leader } from './leader.ts'

@@ -1,6 +1,6 @@
 // Raft snapshots and their encoding.
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import { votersMax } from './entry.ts'
 
 /** Bytes of a snapshot: it is sent and written whole. */

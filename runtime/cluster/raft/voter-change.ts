@@ -1,6 +1,6 @@
 // Validates and encodes single-server configuration changes.
-import { ByteReader } from '../../bytes/byte-reader.ts'
-import { ByteWriter } from '../../bytes/byte-writer.ts'
+import { ByteReader } from '../../base/bytes/byte-reader.ts'
+import { ByteWriter } from '../../base/bytes/byte-writer.ts'
 import { votersMax } from './entry.ts'
 import type { Refusal } from './message.ts'
 import type { VoterChange } from '../council/council.ts'

@@ -1,7 +1,7 @@
 // Read-only view of the cluster state. Returned values are immutable.
 import type { KeptDrain } from './kept-drain.ts'
-import type { HeldPlacement } from './held-placement.ts'
-import type { ReplicaFacts } from './replica-set.ts'
+import type { HeldPlacement } from './replicas/held-placement.ts'
+import type { ReplicaFacts } from './replicas/replica-set.ts'
 import type { ShardGroups } from '../placement/shard-of.ts'
 import type { Ended } from './decision.ts'
 import type { Home } from './home.ts'

@@ -1,5 +1,5 @@
 // The cluster version, which users know as the format level: the commands and stored formats that all members support.
-import { newestFormatLevel } from '../../format-level.ts'
+import { newestFormatLevel } from '../../contracts/format-level.ts'
 import type { Command, Join } from '../commands/command.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Member } from './member.ts'

@@ -1,10 +1,10 @@
 // Plans failover for roots that lost their member. Colocated roots are assigned together.
-import { prefixesOf } from '../../path.ts'
+import { prefixesOf } from '../../contracts/path.ts'
 import { actorOnLoss } from './home.ts'
 import { hosting } from '../placement/hosting.ts'
-import { inSyncMembers, missingHolders, noReplicas } from './replica-set.ts'
+import { inSyncMembers, missingHolders, noReplicas } from './replicas/replica-set.ts'
 import { isOpen } from './member.ts'
-import type { ReplicaFacts } from './replica-set.ts'
+import type { ReplicaFacts } from './replicas/replica-set.ts'
 import type { Spread } from '../placement/spread.ts'
 import type { Home } from './home.ts'
 

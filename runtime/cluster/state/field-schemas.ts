@@ -1,15 +1,15 @@
 // Field schemas shared by commands, results and snapshots.
-import { isPath, pathBytesMax } from '../../path.ts'
+import { isPath, pathBytesMax } from '../../contracts/path.ts'
 import { decisionFactsMax } from './decision.ts'
 import { specBytesMax, rootSegmentsMax } from './home.ts'
 import { addressesMax, hostsMax, labelsMax, mirrorsMax } from './member.ts'
-import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf } from '../../bytes/schema.ts'
-import { importedTypesMax } from './replica-set.ts'
+import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf } from '../../base/bytes/schema.ts'
+import { importedTypesMax } from './replicas/replica-set.ts'
 import type { Decision, DecisionFact, MemberEnd } from './decision.ts'
 import type { Home, HomeSite, OnLoss } from './home.ts'
 import type { ShardPin } from './cluster-facts.ts'
 import type { MemberStatus } from './member.ts'
-import type { BinarySchema } from '../../bytes/schema.ts'
+import type { BinarySchema } from '../../base/bytes/schema.ts'
 import type { NodeKind } from '../../contracts/transport.ts'
 
 /** Characters of a node's name, which stands in the paths of unnamed roots; also of a uid, a label and the key of a setting. */

@@ -1,6 +1,6 @@
 // The homes of named roots, indexed by path, path prefix and member.
-import { invariant } from '../../invariant.ts'
-import { findInAncestors, prefixesOf } from '../../path.ts'
+import { invariant } from '../../base/invariant.ts'
+import { findInAncestors, prefixesOf } from '../../contracts/path.ts'
 import { homeBytes } from './home.ts'
 import type { Home } from './home.ts'
 

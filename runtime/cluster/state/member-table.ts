@@ -1,5 +1,5 @@
 // Current members, indexed by number, peer, name and uid.
-import { invariant } from '../../invariant.ts'
+import { invariant } from '../../base/invariant.ts'
 import type { Member } from './member.ts'
 
 export class MemberTable {

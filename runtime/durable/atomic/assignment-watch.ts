@@ -2,7 +2,7 @@
 //
 // The fields become accessors until the first assignment or the end of the handler. Unlike a proxy, such an object can
 // be cloned, compared and encoded. An object within the state is watched from the moment at which it is read.
-import { inspectCustom, valueGetters } from '../../own-property.ts'
+import { inspectCustom, valueGetters } from '../../base/own-property.ts'
 
 export class AssignmentWatch {
   readonly #onAssigned: () => void

@@ -3,7 +3,7 @@
 // The handler has the real state, since that must show its events at once and must survive `structuredClone`. So the
 // check lists the state's values when the handler gets it, and compares them before an event and at the end. To keep
 // the cost level, the list of a large state usually ends early: it has the upper levels and the sizes of collections.
-import type { ActorDefinition } from '../../definition.ts'
+import type { ActorDefinition } from '../../definitions/definition.ts'
 
 /** The values that every check covers. Strict mode can afford more. */
 const listedValues = { usual: 256, strict: 16_384 }

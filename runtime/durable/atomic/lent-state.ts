@@ -1,7 +1,7 @@
 // Lends copies of an entity's state to `index` and to read-only handlers, so that they cannot change what is stored.
-import { copyData } from '../state/copy-data.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { appliedTo } from '../state/replay.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 
 /** A state with more values is too large to copy for each use. Its copy is kept, and follows the events instead. */

@@ -1,6 +1,6 @@
 // In strict mode, warns when code other than the running handler changes the state of an entity with events.
-import { warnOnce } from '../../diagnostics/warn-once.ts'
-import type { Cell } from '../../cell.ts'
+import { warnOnce } from '../../cell/diagnostics/warn-once.ts'
+import type { Cell } from '../../cell/cell.ts'
 
 /** Each check encodes the whole state, so the checks end when it outgrows this. */
 const checkedBytes = 65_536

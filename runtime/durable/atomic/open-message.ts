@@ -1,12 +1,12 @@
 // What one message of an entity has done so far. Nothing of it leaves before the message commits.
-import { transactionInvalid } from '../transaction/protocol.ts'
+import { transactionInvalid } from '../../protocol/transaction-messages.ts'
 import { HandlerAsks } from '../keys/handler-asks.ts'
-import { Fault } from '../../fault.ts'
-import type { Cell } from '../../cell.ts'
-import type { VolatileEffect } from './volatile-effect.ts'
+import { Fault } from '../../faults/fault.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { VolatileEffect } from '../../protocol/volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
-import type { Envelope } from '../../messaging/envelope.ts'
-import type { Gate, HandlerAsk, Output, OutputGate } from '../output-gate.ts'
+import type { Envelope } from '../../protocol/envelope.ts'
+import type { Gate, HandlerAsk, Output, OutputGate } from '../../messaging/output-gate.ts'
 import type { AssignmentWatch } from './assignment-watch.ts'
 
 export interface MessageOwner {

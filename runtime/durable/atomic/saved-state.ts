@@ -2,15 +2,15 @@
 //
 // A small state is kept encoded, and each change stores it whole. A large state is kept as a tree, and a change stores a
 // patch. A patch follows only a whole state that this activation has stored, so it never meets a converted one.
-import { warnOnce } from '../../diagnostics/warn-once.ts'
+import { warnOnce } from '../../cell/diagnostics/warn-once.ts'
 import { recordBytesMax } from '../../contracts/journal.ts'
-import { Fault } from '../../fault.ts'
-import { copyData } from '../state/copy-data.ts'
+import { Fault } from '../../faults/fault.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { patchPolicy, recordsPerChainMost } from '../state/patches/policy.ts'
 import { StateTree } from '../state/patches/state-tree.ts'
 import { UnfitState } from '../state/patches/tree-builder.ts'
 import { storedCopy } from '../state/stored-copy.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { Commit, StatePatch } from '../../contracts/commit.ts'
 import type { Difference } from '../state/patches/state-tree.ts'
 import type { StoredState } from '../state/stored-state.ts'

@@ -6,13 +6,13 @@
 // Positions are kept in memory. Forgetting one is safe: it only makes the client repeat its unanswered asks. But messages
 // without `retry` then overtake those asks. So a shard's handoff takes the positions along, and an entity keeps them through
 // a restart, unless that has lost a write or interrupted an ask.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { carriedBytesMost, keptRefusal, resultBytes } from './kept-results.ts'
 import { keyId } from './key-lookup.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { KeptResult } from './kept-results.ts'
-import type { Cell, Host } from '../../cell.ts'
-import type { AskOrder, CallHeader, CallMessage } from '../../messaging/call-message.ts'
+import type { Cell, Host } from '../../cell/cell.ts'
+import type { AskOrder, CallHeader, CallMessage } from '../../protocol/call-message.ts'
 
 /** A position outlasts a silent socket, which could still deliver an attempt that its client has given up. */
 const generationMs = 90_000

@@ -1,10 +1,10 @@
 // Tracks which asks of a message's earlier attempts a retry has repeated, and finds out whether the rest had an effect.
-import { timeoutMsDefault } from '../../messaging/ask-timeout.ts'
+import { timeoutMsDefault } from '../../protocol/ask-timeout.ts'
 import { refAt } from '../../messaging/ref.ts'
-import { onceName } from '../system-messages.ts'
+import { onceName } from '../../protocol/system-messages.ts'
 import { askAt } from './stored-asks.ts'
-import type { Host } from '../../cell.ts'
-import type { OnceMessage } from '../system-messages.ts'
+import type { Host } from '../../cell/cell.ts'
+import type { OnceMessage } from '../../protocol/system-messages.ts'
 import type { Place } from './stored-asks.ts'
 
 export interface EarlierAsk {

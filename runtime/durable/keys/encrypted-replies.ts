@@ -3,7 +3,7 @@
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { digestOf } from './digest.ts'
 import { KeyArchive, lostReply } from './key-archive.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { ExpiringStream } from './key-archive.ts'
 import type { KeyEntry } from './recent-keys.ts'

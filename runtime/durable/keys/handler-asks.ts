@@ -5,20 +5,20 @@
 //
 // A changed payload gets the earlier key, so its receiver refuses it if that has had an effect. Any other ask that would
 // leave the path of the earlier attempts first checks that no effect lies on the rest of that path.
-import { thrownLine } from '../../diagnostics/stack-head.ts'
-import { Fault } from '../../fault.ts'
-import { isOutage } from '../../messaging/outage.ts'
+import { thrownLine } from '../../faults/stack-head.ts'
+import { Fault } from '../../faults/fault.ts'
+import { isOutage } from '../../protocol/outage.ts'
 import { briefKeyMsMax, briefKeySuffix } from '../../messaging/retry.ts'
-import { reportsBug } from '../failure-kind.ts'
+import { reportsBug } from '../../handlers/failure-kind.ts'
 import { digestOf, payloadDigest, uuidOf } from './digest.ts'
 import { EarlierAsks } from './earlier-asks.ts'
 import { keepKeysMs } from './key-lookup.ts'
 import { StoredAsks } from './stored-asks.ts'
-import type { Cell, Host } from '../../cell.ts'
-import type { ActorDefinition } from '../../definition.ts'
-import type { Receipt } from '../../messaging/envelope.ts'
+import type { Cell, Host } from '../../cell/cell.ts'
+import type { ActorDefinition } from '../../definitions/definition.ts'
+import type { Receipt } from '../../protocol/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
-import type { HandlerAsk, OutputGate } from '../output-gate.ts'
+import type { HandlerAsk, OutputGate } from '../../messaging/output-gate.ts'
 import type { Place, Refusal } from './stored-asks.ts'
 
 const remedy =

@@ -1,13 +1,13 @@
 // Deletes idempotency keys that nobody will repeat, with their replies, even if their entity is never used again.
 import { briefKeyMsMax } from '../../messaging/retry.ts'
-import { parseOnce, parseReminder } from '../system-messages.ts'
+import { parseOnce, parseReminder } from '../../protocol/system-messages.ts'
 import { encryptReply, forgetSecret, isEncrypted, mayHaveText } from './encrypted-replies.ts'
 import { KeyArchive } from './key-archive.ts'
 import { keyId, keepKeysMs } from './key-lookup.ts'
 import { entryOf, archivedIn, timedExpiryOf } from './recent-keys.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { DurableTimer } from '../delivery-state.ts'
-import type { Postponed } from '../../messaging/envelope.ts'
+import type { Postponed } from '../../protocol/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { Commit } from '../../contracts/commit.ts'
 

@@ -1,16 +1,16 @@
 // Finds what an actor has stored under an idempotency key: in memory, in a record in flight, or in its archive.
 import { KeyFilter } from './key-filter.ts'
-import { unwrapped } from '../../messaging/call-message.ts'
-import { onceName, parseOnce } from '../system-messages.ts'
+import { unwrapped } from '../../protocol/call-message.ts'
+import { onceName, parseOnce } from '../../protocol/system-messages.ts'
 import { digestOf } from './digest.ts'
 import { KeyArchive, lostReply } from './key-archive.ts'
 import { archivedKey, entryOf } from './recent-keys.ts'
 import { decryptReply, isEncrypted } from './encrypted-replies.ts'
-import { isRecord } from '../../predicates.ts'
-import type { Cell } from '../../cell.ts'
-import type { CallMessage, Message } from '../../messaging/call-message.ts'
+import { isRecord } from '../../base/predicates.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { CallMessage, Message } from '../../protocol/call-message.ts'
 import type { DurableContext } from '../durable-context.ts'
-import type { OnceMessage } from '../system-messages.ts'
+import type { OnceMessage } from '../../protocol/system-messages.ts'
 import type { KeyEntry, KeyRow, RecentKeys } from './recent-keys.ts'
 
 /** How long an actor remembers an idempotency key. */

@@ -1,7 +1,7 @@
 // The idempotency keys in an actor's own records. They stay there until they are moved to its `KeyArchive`.
 import type { KeyFilter } from './key-filter.ts'
 import type { Commit } from '../../contracts/commit.ts'
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 
 export type KeyRow = NonNullable<Commit['replies']>[number]
 

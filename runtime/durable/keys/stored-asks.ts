@@ -1,9 +1,9 @@
 // Stores the keys of one message's asks as the payloads of timers, which delete them when they fire.
-import { warnOnce } from '../../diagnostics/warn-once.ts'
+import { warnOnce } from '../../cell/diagnostics/warn-once.ts'
 import { digestOf } from './digest.ts'
 import { expiryTimer, expiryTimerAt } from './key-expiry.ts'
-import type { Cell } from '../../cell.ts'
-import type { FaultRecord } from '../../fault.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { FaultRecord } from '../../faults/fault.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { DurableContext } from '../durable-context.ts'
 

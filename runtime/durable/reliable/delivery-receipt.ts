@@ -1,15 +1,15 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
 import { hasTrait } from '../../faults/declaration.ts'
-import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
+import { failureKind, handlerFault, reportsBug } from '../../handlers/failure-kind.ts'
 import { writeLetters } from './stored-letters.ts'
 import { stuckFaultOf } from './stuck-work.ts'
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { predates } from '../keys/id-secret.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { FaultKind } from '../../faults/fault-table.ts'
-import type { Receipt, Origin, Outcome } from '../../messaging/envelope.ts'
-import type { Directive } from '../../supervision.ts'
+import type { Receipt, Origin, Outcome } from '../../protocol/envelope.ts'
+import type { Directive } from '../../definitions/supervision.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
 
 /** Failed attempts after which a reliable message or durable timer of `defineActor` is stuck, unless it sets `triesMax`. */

@@ -1,7 +1,7 @@
 // Replays or discards a stored dead letter at its receiver, whose mailbox serializes the requests for one letter.
-import { Fault } from '../../fault.ts'
-import { messageName } from '../../messaging/call-message.ts'
-import { Envelope } from '../../messaging/envelope.ts'
+import { Fault } from '../../faults/fault.ts'
+import { messageName } from '../../protocol/call-message.ts'
+import { Envelope } from '../../protocol/envelope.ts'
 import { refAt } from '../../messaging/ref.ts'
 import { DeliveryReceipt } from './delivery-receipt.ts'
 import { triesKey } from './inbox.ts'
@@ -13,8 +13,8 @@ import {
   readLetter,
   writeLetters,
 } from './stored-letters.ts'
-import type { Cell } from '../../cell.ts'
-import type { Origin, Postponed } from '../../messaging/envelope.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { Origin, Postponed } from '../../protocol/envelope.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
 import type { Mark } from './delivery-receipt.ts'
 import type { StoredLetter } from './stored-letters.ts'

@@ -1,14 +1,14 @@
 // The sliding window and retransmission timer for one reliable sender and receiver.
-import { Operation } from '../../diagnostics/operations.ts'
-import { messageName } from '../../messaging/call-message.ts'
-import { detached, ended } from '../../cell-flags.ts'
+import { Operation } from '../../cell/diagnostics/operations.ts'
+import { messageName } from '../../protocol/call-message.ts'
+import { detached, ended } from '../../cell/cell-flags.ts'
 import { refAt } from '../../messaging/ref.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
-import { backoffMs } from '../../scheduling/backoff.ts'
-import type { Cell } from '../../cell.ts'
+import { backoffMs } from '../../time/backoff.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { ReliableMessage } from '../../contracts/commit.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
-import type { TimerEntry } from '../../scheduling/timer-queue.ts'
+import type { TimerEntry } from '../../time/timer-queue.ts'
 
 /** Reliable messages in flight per receiver; the rest wait at the sender. */
 export const lettersUnderWayMax = 64

@@ -7,16 +7,16 @@
 // Two streams cannot be written atomically, so the receiver's own record decides. The record that marks a message as
 // refused has a timer with the letter, and the record of a successful replay has a timer without one. The receiver then
 // writes or ends the stream, and removes the timer. The timer fires only if that was interrupted.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { digestOf } from '../keys/digest.ts'
 import { appendTo, endStream } from '../stream-writes.ts'
-import { parseReminder } from '../system-messages.ts'
-import type { Cell } from '../../cell.ts'
+import { parseReminder } from '../../protocol/system-messages.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
-import type { Postponed } from '../../messaging/envelope.ts'
+import type { Postponed } from '../../protocol/envelope.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { Durability, DurableContext } from '../durable-context.ts'
-import type { ReliablePayload } from '../system-messages.ts'
+import type { ReliablePayload } from '../../protocol/system-messages.ts'
 
 const timerName = '$dead 1'
 const streamInfix = '/keys$dead-'

@@ -3,12 +3,12 @@
 // Nothing is stored for this: the work simply stays in the delivery state. The actor reports its stuck items to the
 // node, which lists them and asks for their retries, so an entity with only stuck work can passivate. If either side
 // forgets an item, the work is tried again, fails again, and is reported again.
-import { outOfContext } from '../../context.ts'
-import { thrownLine } from '../../diagnostics/stack-head.ts'
-import { Fault } from '../../fault.ts'
-import type { Cell } from '../../cell.ts'
+import { outOfContext } from '../../cell/context.ts'
+import { thrownLine } from '../../faults/stack-head.ts'
+import { Fault } from '../../faults/fault.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { StuckFault, StuckItem, StuckReport, StuckRequest } from '../../contracts/stuck.ts'
-import type { Origin, Postponed } from '../../messaging/envelope.ts'
+import type { Origin, Postponed } from '../../protocol/envelope.ts'
 import type { DurableContext, StuckItems } from '../durable-context.ts'
 
 const faultCharacters = 500

@@ -1,7 +1,7 @@
 // Handles `$convert`, with which `troupe migrate` stores an entity's state in the loaded version.
-import { Fault } from '../../fault.ts'
-import type { Cell } from '../../cell.ts'
-import type { Envelope, Postponed } from '../../messaging/envelope.ts'
+import { Fault } from '../../faults/fault.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { Envelope, Postponed } from '../../protocol/envelope.ts'
 import type { Durable } from '../durable.ts'
 
 /** An activation converts too, so there is work only for a redo. */

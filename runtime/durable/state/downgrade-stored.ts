@@ -1,14 +1,14 @@
 // Converts the stored state of an inactive actor for older code.
-import { preparedTimer } from '../transaction/protocol.ts'
-import { copyData } from './copy-data.ts'
+import { preparedTimer } from '../../protocol/transaction-messages.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { appendTo } from '../stream-writes.ts'
-import { Fault } from '../../fault.ts'
-import { runHook } from '../../lifecycle/hook.ts'
+import { Fault } from '../../faults/fault.ts'
+import { runHook } from '../../cell/hook.ts'
 import { appliedTo, claimingSource, currentState, commitOf, rebuildState } from './replay.ts'
 import { expandPreparedPatch } from './patches/prepared-patch.ts'
-import type { Prepared } from '../transaction/protocol.ts'
-import type { Host } from '../../cell.ts'
-import type { ActorDefinition } from '../../definition.ts'
+import type { Prepared } from '../../protocol/transaction-messages.ts'
+import type { Host } from '../../cell/cell.ts'
+import type { ActorDefinition } from '../../definitions/definition.ts'
 import type { Durability } from '../durable-context.ts'
 
 export interface DowngradedActor {

@@ -1,7 +1,7 @@
 // Tries events on a copy of the state before they are stored, since one that throws would fail every later recovery.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { isRef } from '../../messaging/ref.ts'
-import { copyData } from './copy-data.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { appliedTo } from './replay.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { ReplayOf } from './replay.ts'

@@ -1,10 +1,10 @@
 // Implements `self.history`: pages through an actor's stored events, newest first.
 import { numberingSpan } from '../../contracts/journal.ts'
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { recordsOf } from './records-of.ts'
 import { commitOf, isForgetting, upToDate } from './replay.ts'
 import { payloadForReader } from './shared-objects.ts'
-import type { HistoryOptions, HistoryPage } from '../../actor.ts'
+import type { HistoryOptions, HistoryPage } from '../../definitions/actor.ts'
 import type { Journal, JournalRecord } from '../../contracts/journal.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { ReplayOf } from './replay.ts'

@@ -1,8 +1,8 @@
 // Handles `$import`, with which `troupe import` gives an entity a state without running a handler.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { currentState, isRewrite } from './replay.ts'
-import type { Cell } from '../../cell.ts'
-import type { Envelope, Postponed } from '../../messaging/envelope.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { Envelope, Postponed } from '../../protocol/envelope.ts'
 import type { Durable } from '../durable.ts'
 
 export interface ImportRequest {

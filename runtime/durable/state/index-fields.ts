@@ -1,6 +1,6 @@
 // Calls a definition's `index`.
-import { copyData } from './copy-data.ts'
-import type { ActorDefinition } from '../../definition.ts'
+import { copyData } from '../../base/copy-data.ts'
+import type { ActorDefinition } from '../../definitions/definition.ts'
 import type { IndexFields } from '../../contracts/query.ts'
 
 /** Holds the text of `search` on its way to the index, which stores only its words. */

@@ -1,12 +1,12 @@
 // Gives a durable actor an earlier state. Its timers, keys and message numbers stay as they are.
-import { Fault } from '../../fault.ts'
-import { revertedEvent } from '../system-messages.ts'
-import { copyData } from './copy-data.ts'
+import { Fault } from '../../faults/fault.ts'
+import { revertedEvent } from '../../protocol/system-messages.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { currentState } from './replay.ts'
 import { restoreSharedObjects } from './shared-objects.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { Commit } from '../../contracts/commit.ts'
-import type { Envelope } from '../../messaging/envelope.ts'
+import type { Envelope } from '../../protocol/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
 
 export interface RevertRequest {

@@ -1,7 +1,7 @@
 // Preserves what serialization would lose of a state: that an object occurs twice, or that it has no prototype.
-import { payloadDepthMax } from '../../messaging/payload.ts'
+import { payloadDepthMax } from '../../protocol/payload.ts'
 import { unusedKey } from '../../messaging/ref-keys.ts'
-import { copyData } from './copy-data.ts'
+import { copyData } from '../../base/copy-data.ts'
 import type { SharedObjects, JournalEvent } from '../../contracts/commit.ts'
 
 /** See `SharedObjects`. */

@@ -1,7 +1,7 @@
 // Adds the fields that a state factory has gained since a state was stored.
 import { isRef } from '../../messaging/ref.ts'
-import { setOwn } from '../../own-property.ts'
-import { isPlainObject } from '../../predicates.ts'
+import { setOwn } from '../../base/own-property.ts'
+import { isPlainObject } from '../../base/predicates.ts'
 
 /** The top-level fields of a state that is a plain object; otherwise none. */
 export function fieldsOf(state: unknown): string[] {

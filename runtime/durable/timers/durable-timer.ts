@@ -1,18 +1,18 @@
 // Starts and cancels durable timers as part of the actor's next commit.
-import { isTransactionTimer } from '../transaction/protocol.ts'
-import { cancelTimer } from '../../scheduling/actor-timer.ts'
+import { isTransactionTimer } from '../../protocol/transaction-messages.ts'
+import { cancelTimer } from '../../handlers/actor-timer.ts'
 import { checkInHandler } from '../handler-check.ts'
-import { Fault } from '../../fault.ts'
-import { starting } from '../../cell-flags.ts'
+import { Fault } from '../../faults/fault.ts'
+import { starting } from '../../cell/cell-flags.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import { isKeyExpiry } from '../keys/key-expiry.ts'
 import { isLetterTimer } from '../reliable/stored-letters.ts'
 import { isConnectionTimer } from '../../protocol/room-messages.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { DurableContext } from '../durable-context.ts'
-import type { TimerMessage, TimerSchedule } from '../../scheduling/actor-timer.ts'
+import type { TimerMessage, TimerSchedule } from '../../handlers/actor-timer.ts'
 
 /** Durable timers per actor; each commit scans them all. */
 export const durableTimersMax = 1_000

@@ -1,12 +1,12 @@
 // Decides where an entity keeps a new timer, and whether that timer may replace another.
-import { starting } from '../../cell-flags.ts'
-import { Fault } from '../../fault.ts'
+import { starting } from '../../cell/cell-flags.ts'
+import { Fault } from '../../faults/fault.ts'
 import { currentMessage } from '../../cell/current-message.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import { timerOf } from './durable-timer.ts'
-import type { TimerOptions } from '../../actor.ts'
-import type { Cell } from '../../cell.ts'
-import type { ActorTimer, TimerMessage, TimerSchedule } from '../../scheduling/actor-timer.ts'
+import type { TimerOptions } from '../../definitions/actor.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { ActorTimer, TimerMessage, TimerSchedule } from '../../handlers/actor-timer.ts'
 
 /** A timer with a shorter period stays in memory by default, because each firing of a durable timer is a write. */
 const storedPeriodMs = 1_000

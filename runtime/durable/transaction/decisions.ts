@@ -3,9 +3,9 @@
 // The counts prove that no part of a transaction was appended during a read. A hold only helps them to stand still, so
 // it may end at any time. Nothing here is stored: only records show a transaction that is in doubt after a crash.
 import { randomId } from '../../messaging/outgoing-call.ts'
-import { invariant } from '../../invariant.ts'
-import { within } from '../../scheduling/timeout.ts'
-import type { Host } from '../../cell.ts'
+import { invariant } from '../../base/invariant.ts'
+import { within } from '../../time/timeout.ts'
+import type { Host } from '../../cell/cell.ts'
 
 /** How long a decision counts as being applied, if its decider never hears that it has been. */
 const applyingMsMost = 1_000

@@ -3,15 +3,15 @@
 // Until it has prepared, a lock may end by itself, and the coordinator then learns of that at its next step. A prepared
 // change is stored, and only the decider's verdict ends it. If its lock yields to a move or a stop, the entity takes a
 // new lock, which starts as `prepared`, before it handles anything else.
-import { closed, paused, stashing } from '../../cell-flags.ts'
-import { classifyAppFault } from '../../faults/look-alikes.ts'
-import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
+import { closed, paused, stashing } from '../../cell/cell-flags.ts'
+import { classifyAppFault } from '../../handlers/look-alikes.ts'
+import { CallEnvelope, Envelope } from '../../protocol/envelope.ts'
 import { deadLetterFault } from '../../messaging/router.ts'
-import { Deadline } from '../../scheduling/timer-queue.ts'
-import { isThenable } from '../../thenable.ts'
-import { invoke } from '../../work/invoke.ts'
-import { flushReplies, takeReplies } from '../../work/replies.ts'
-import { noteGate } from '../gate-of.ts'
+import { Deadline } from '../../time/timer-queue.ts'
+import { isThenable } from '../../base/thenable.ts'
+import { invoke } from '../../handlers/invoke.ts'
+import { flushReplies, takeReplies } from '../../handlers/replies.ts'
+import { noteGate } from '../../messaging/gate-of.ts'
 import { checkKey } from '../keys/idempotent-ask.ts'
 import { redoChange } from './prepared-change.ts'
 import {
@@ -21,22 +21,22 @@ import {
   transactionAborted,
   transactionInvalid,
   transactionMsMax,
-} from './protocol.ts'
+} from '../../protocol/transaction-messages.ts'
 import { askStep } from './send-step.ts'
-import { invariant } from '../../invariant.ts'
-import { handlerFault } from '../failure-kind.ts'
+import { invariant } from '../../base/invariant.ts'
+import { handlerFault } from '../../handlers/failure-kind.ts'
 import { seekHandler } from '../../messaging/unknown-message.ts'
 import { Reservation } from './reservation.ts'
-import { logFailure } from '../../diagnostics/log-failure.ts'
-import { Operation } from '../../diagnostics/operations.ts'
+import { logFailure } from '../../cell/diagnostics/log-failure.ts'
+import { Operation } from '../../cell/diagnostics/operations.ts'
 import { decisionsOf } from './decisions.ts'
-import type { Fault } from '../../fault.ts'
-import type { Cell } from '../../cell.ts'
+import type { Fault } from '../../faults/fault.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { TimerChange } from '../../contracts/commit.ts'
-import type { Origin, Postponed, Receipt } from '../../messaging/envelope.ts'
+import type { Origin, Postponed, Receipt } from '../../protocol/envelope.ts'
 import type { Atomic } from '../atomic/atomic.ts'
 import type { Durable } from '../durable.ts'
-import type { LockRequest, Prepared, Step } from './protocol.ts'
+import type { LockRequest, Prepared, Step } from '../../protocol/transaction-messages.ts'
 
 /** How often a lock checks whether it must yield to a move or stop and, once prepared, asks for the verdict. */
 const checkMs = 250

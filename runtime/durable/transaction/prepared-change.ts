@@ -1,14 +1,14 @@
 // Makes a prepared change again from its record, after a recovery or a move.
 import { refAt } from '../../messaging/ref.ts'
-import { cancelTimer, startTimer } from '../../scheduling/actor-timer.ts'
-import { cancelTask, reportInterrupted } from '../../work/tasks.ts'
+import { cancelTimer, startTimer } from '../../handlers/actor-timer.ts'
+import { cancelTask, reportInterrupted } from '../../handlers/tasks.ts'
 import { currentState } from '../state/replay.ts'
-import { copyData } from '../state/copy-data.ts'
+import { copyData } from '../../base/copy-data.ts'
 import { patchedState } from '../state/patches/apply.ts'
-import type { VolatileEffect } from '../atomic/volatile-effect.ts'
-import type { Cell } from '../../cell.ts'
+import type { VolatileEffect } from '../../protocol/volatile-effect.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { Durable } from '../durable.ts'
-import type { Prepared } from './protocol.ts'
+import type { Prepared } from '../../protocol/transaction-messages.ts'
 
 /** Call with an open message. @throws {Fault} the loaded definition cannot read the change */
 export function redoChange(cell: Cell, durable: Durable, { body, forgets, effects = [] }: Prepared): void {

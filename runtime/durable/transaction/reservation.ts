@@ -3,14 +3,14 @@
 // A handler of one entity may be asking another entity that the transaction has locked, while the transaction waits for
 // that handler. Giving up the lock would end this deadlock, but also the path order that prevents one between
 // transactions. A reservation protects no data, so losing one costs only time.
-import { Envelope } from '../../messaging/envelope.ts'
-import { Deadline } from '../../scheduling/timer-queue.ts'
-import { addActivity, findActivity, removeActivity } from '../../work/activities.ts'
-import { lockName, transactionAborted } from './protocol.ts'
-import type { Cell } from '../../cell.ts'
-import type { Origin } from '../../messaging/envelope.ts'
-import type { Activity, HandOverMessage } from '../../work/work.ts'
-import type { LockRequest } from './protocol.ts'
+import { Envelope } from '../../protocol/envelope.ts'
+import { Deadline } from '../../time/timer-queue.ts'
+import { addActivity, findActivity, removeActivity } from '../../handlers/activities.ts'
+import { lockName, transactionAborted } from '../../protocol/transaction-messages.ts'
+import type { Cell } from '../../cell/cell.ts'
+import type { Origin } from '../../protocol/envelope.ts'
+import type { Activity, HandOverMessage } from '../../handlers/work.ts'
+import type { LockRequest } from '../../protocol/transaction-messages.ts'
 
 const activityKey = 'reservation:'
 

@@ -1,9 +1,9 @@
 // Reads the unfinished decisions of an entity from its records, without starting it.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { commitOf } from '../state/replay.ts'
-import { decidedTimer } from './protocol.ts'
+import { decidedTimer } from '../../protocol/transaction-messages.ts'
 import type { CommitCodec, TimerChange } from '../../contracts/commit.ts'
 import type { JournalRecord } from '../../contracts/journal.ts'
 

@@ -6,23 +6,23 @@ import {
   contextOwner,
   inheritedMetadata,
   outOfContext,
-} from '../../context.ts'
-import { Operation } from '../../diagnostics/operations.ts'
-import { Fault } from '../../fault.ts'
-import { mergeMetadata, taskName } from '../../messaging/call-message.ts'
+} from '../../cell/context.ts'
+import { Operation } from '../../cell/diagnostics/operations.ts'
+import { Fault } from '../../faults/fault.ts'
+import { mergeMetadata, taskName } from '../../protocol/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { contextKeys, isRef, keepsKeys } from '../../messaging/ref.ts'
 import { retryKeySuffix, retryOn } from '../../messaging/retry.ts'
-import { gateOf } from '../gate-of.ts'
-import { isKey, keyCharactersMax } from '../system-messages.ts'
-import { observation } from '../../observer.ts'
+import { gateOf } from '../../messaging/gate-of.ts'
+import { isKey, keyCharactersMax } from '../../protocol/system-messages.ts'
+import { observation } from '../../cell/observer.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
-import { participantsMax, stepName, transactionInvalid } from './protocol.ts'
+import { participantsMax, stepName, transactionInvalid } from '../../protocol/transaction-messages.ts'
 import { payloadDigest } from '../keys/digest.ts'
-import type { Host } from '../../cell.ts'
+import type { Host } from '../../cell/cell.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
 import type { Body } from './coordinator.ts'
-import type { Transact, TransactOptions } from '../../actor.ts'
+import type { Transact, TransactOptions } from '../../definitions/actor.ts'
 
 export function transactOn(host: Host): Transact {
   return (entities, body, options = {}) => transact(host, entities, body as Body, options) as never

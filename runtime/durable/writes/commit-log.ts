@@ -4,17 +4,17 @@
 // nothing was stored and nothing depends on the record, it is a refusal: later appends are refused too until none is in
 // flight, and then the numbering continues after the last durable record. Any other failure is fatal, and the actor
 // has to recover.
-import { revertedEvent } from '../system-messages.ts'
+import { revertedEvent } from '../../protocol/system-messages.ts'
 import { noteAppend } from './full-disk.ts'
 import { Staging } from './staging.ts'
 import { HeldAppends } from './held-appends.ts'
 import { addMediumBytes, isMedium, largeRecordBytes, permitBytesMost, requestPermit } from './write-budget.ts'
-import type { Cell } from '../../cell.ts'
+import type { Cell } from '../../cell/cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 import type { DeliveryState } from '../delivery-state.ts'
 import type { CapturedDurable, Durability, Staged } from '../durable-context.ts'
-import type { OutputGate } from '../output-gate.ts'
+import type { OutputGate } from '../../messaging/output-gate.ts'
 import type { WritePermit } from '../../contracts/journal.ts'
 
 export interface NewRecord {

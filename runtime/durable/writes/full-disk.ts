@@ -4,7 +4,7 @@
 // backoff. Once several appends in a row have found the disk full, entities therefore stop running ahead, and refuse
 // changes without appending them. After a pause, appends test the disk again.
 import type { Clock } from '../../contracts/clock.ts'
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 
 const failuresUntilFull = 3
 /** Longer than the backoff of a restart, so that an entity can work off its mailbox between two attempts. */

@@ -1,5 +1,5 @@
 // Collects appends that must not reach the journal before some other writes are durable.
-import { Fault } from '../../fault.ts'
+import { Fault } from '../../faults/fault.ts'
 import type { Append, Journal } from '../../contracts/journal.ts'
 
 type Done = (fault: Fault | undefined) => void

@@ -1,5 +1,5 @@
 // The result of a write that was refused before it reached the journal.
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 
 /** A rejected promise that records whether the caller handled it, and never causes an unhandled rejection. */
 export class RefusedWrite extends Promise<void> {

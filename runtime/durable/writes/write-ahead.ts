@@ -1,6 +1,6 @@
 // Appends a record that the state reflects before it is durable. The output gate stays closed until then.
-import type { Fault } from '../../fault.ts'
-import type { OutputGate } from '../output-gate.ts'
+import type { Fault } from '../../faults/fault.ts'
+import type { OutputGate } from '../../messaging/output-gate.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { Completion, NewRecord } from './commit-log.ts'
 import type { WriteDone } from './write-mode.ts'

@@ -1,6 +1,6 @@
 // What differs between the three kinds of durable actor: `ActorWrites`, `GatedWrites`, and `Atomic` for entities.
 import type { JournalEvent } from '../../contracts/commit.ts'
-import type { Fault } from '../../fault.ts'
+import type { Fault } from '../../faults/fault.ts'
 import type { NewRecord } from './commit-log.ts'
 
 /** Gets no fault if the record is durable and applied. */

@@ -1,5 +1,5 @@
 // The `node` that a test's setup and check get when every node is another process, and the calls that implement it.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { problemsOf, workOf } from '../../testing/app/node-work.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Callable } from '../../sim/determinism-guard.ts'

@@ -4,11 +4,11 @@ import { rm } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { bodyOf, fetchOver } from '../../testing/app/http-messages.ts'
 import type { RequestListener, Server } from 'node:http'
 import type { Socket } from 'node:net'
-import type { FaultRecord } from '../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 
 /** The test serves `services` and `test`; each node serves its HTTP API and its `control` calls. */
 type Endpoint = 'services' | 'test' | `${string}.${'http' | 'control'}`

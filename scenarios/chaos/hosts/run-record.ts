@@ -5,10 +5,10 @@ import { lstat, mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isRunning, processOf, thisProcess } from '../../../node/platform/process-identity.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
-import { tryParseJson } from '../../../node/platform/parse-json.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
+import { tryParseJson } from '../../../node/platform/json/parse-json.ts'
 import type { ProcessIdentity } from '../../../node/platform/process-identity.ts'
 
 /** A resource created by a run. Removal is idempotent. */

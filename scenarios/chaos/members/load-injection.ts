@@ -1,5 +1,5 @@
 // Executes load faults inside a member process.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { convertBack } from '../../testing/app/roll-release.ts'
 import { machineMs } from './machine-clock.ts'
 import { threadCrasher } from './thread-crasher.ts'

@@ -5,7 +5,7 @@ import { connectToJoinServer } from '../../../node/cluster/trust/join/join-clien
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { secondReleaseVariable } from '../../testing/app/roll-release.ts'
 import { MessageWorkload } from './message-workload.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { siblingModuleUrl } from './program-args.ts'
 import { ledger } from './ledger.ts'
 import { injectLoad } from './load-injection.ts'

@@ -1,5 +1,5 @@
 // Sends a steady stream of tells and asks to roots, and logs the results.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { pauseBorneMsMax } from '../../testing/history/member-faults.ts'
 import { logEvent } from './member-log.ts'
 import { recordingEntity } from './recording-actors.ts'

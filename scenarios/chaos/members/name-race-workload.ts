@@ -1,5 +1,5 @@
 // Name race workload: all nodes spawn the same name at once, then message, watch and stop the winner.
-import { within } from '../../../runtime/scheduling/timeout.ts'
+import { within } from '../../../runtime/time/timeout.ts'
 import { machineMs } from './machine-clock.ts'
 import { incarnationVariable, logEvent } from './member-log.ts'
 import { recordingActor } from './recording-actors.ts'

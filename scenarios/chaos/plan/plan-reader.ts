@@ -3,8 +3,8 @@ import * as v from 'valibot'
 import { choice, list, matching, object, parse, pathText, whole } from '../../../actors/shared/schemas.ts'
 import { builtInPlans, chaosMsMax, chaosNodesMax, defaultPlan, stepsMax } from './chaos-plan.ts'
 import { allFaults } from '../faults/catalogue.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { isRecord } from '../../../runtime/predicates.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { isRecord } from '../../../runtime/base/predicates.ts'
 import type { ChaosPlan } from './chaos-plan.ts'
 
 const word = matching(/^[\w.-]{1,64}$/, 'must be a name of letters, digits, ".", "_" and "-"')

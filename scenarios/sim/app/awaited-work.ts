@@ -1,9 +1,9 @@
 // Measures how long a graceful stop has waited for a single piece of the app's work, which C-ACCURACY does not count.
 //
 // Pieces are measured one by one, so a node that keeps taking new short work, or waits without any, gets no more time.
-import { busy } from '../../../runtime/cell-flags.ts'
+import { busy } from '../../../runtime/cell/cell-flags.ts'
 import { awaitedWorkNote } from '../../testing/history/member-faults.ts'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena } from '../workloads/story.ts'
 import type { CommandObserver, CommandRun } from './command-runs.ts'

@@ -1,5 +1,5 @@
 // Stands between a simulated app and the test's functions for its outside services.
-import { contextOwner, outOfContext } from '../../../runtime/context.ts'
+import { contextOwner, outOfContext } from '../../../runtime/cell/context.ts'
 import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
 import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { connectionFailure, ServiceTable } from '../../testing/app/service-table.ts'

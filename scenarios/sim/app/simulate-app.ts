@@ -1,7 +1,7 @@
 // Runs an app through many seeds of cluster failures, and reports the first that fails.
 import { App } from '../../../node/apps/app.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../runtime/base/mutex.ts'
 import { outsideKinds, socketKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'

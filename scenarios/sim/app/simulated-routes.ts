@@ -1,5 +1,5 @@
 // Carries a test's HTTP requests, such as webhooks, to the routes of some running node.
-import { outOfContext } from '../../../runtime/context.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import { fetchOver } from '../../testing/app/http-messages.ts'
 import { openTestServer } from '../../testing/app/test-server.ts'
 import { processClock } from '../../testing/process-context.ts'

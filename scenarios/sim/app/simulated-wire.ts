@@ -1,7 +1,7 @@
 // A WebSocket in virtual time. This object is the client's end, and `serverEnd` stands for the socket of `ws`.
 import { EventEmitter } from 'node:events'
 import { heartbeatMs } from '../../../node/client/protocol.ts'
-import { outOfContext } from '../../../runtime/context.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import { processClock } from '../../testing/process-context.ts'
 import { simulatedServices } from '../../testing/simulated-service.ts'
 import type { WebSocket } from 'ws'

@@ -1,10 +1,10 @@
 // Finds the entities of a simulated cluster, and reads them on their owners.
 import { journalSource, rebuildState } from '../../../runtime/durable/state/replay.ts'
-import { pingName } from '../../../runtime/durable/system-messages.ts'
-import { decodeKey } from '../../../runtime/entity-key.ts'
+import { pingName } from '../../../runtime/protocol/system-messages.ts'
+import { decodeKey } from '../../../runtime/contracts/entity-key.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import type { Node } from '../../../node/node.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { Replay } from '../../../runtime/durable/state/replay.ts'
 import type { Arena } from '../workloads/story.ts'

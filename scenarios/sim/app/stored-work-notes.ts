@@ -1,6 +1,6 @@
 // Adds the durable timers and reliable messages of an app's actors to the timeline, as their records are written.
 import { queueLimits } from '../../../node/features/patterns/queue.ts'
-import { unwrapped } from '../../../runtime/messaging/call-message.ts'
+import { unwrapped } from '../../../runtime/protocol/call-message.ts'
 import { isWorkflow } from '../../testing/app/node-work.ts'
 import { brief, note } from './timeline.ts'
 import type { Node } from '../../../node/node.ts'

@@ -1,7 +1,7 @@
 // Connects an app's `net.connect` to the test's TCP services, and applies the faults of outside services to them.
 import { AsyncResource } from 'node:async_hooks'
 import { Socket } from 'node:net'
-import { contextOwner, outOfContext } from '../../../runtime/context.ts'
+import { contextOwner, outOfContext } from '../../../runtime/cell/context.ts'
 import { errorText } from '../../testing/app/app-test.ts'
 import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
 import { socketError, TcpEnd } from '../substitutes/memory-tcp.ts'

@@ -3,7 +3,7 @@
 // Before each jump the cluster is healthy and all work has ended, so that a jump never makes anything time out. The
 // monotonic clock stays, and with it heartbeats and volatile timers. To the nodes a jump looks like a suspended machine:
 // they renew their leases, and then find timers due.
-import { ActorTimer } from '../../../runtime/scheduling/actor-timer.ts'
+import { ActorTimer } from '../../../runtime/handlers/actor-timer.ts'
 import { stuckWorkOf, unexpected, workOf } from '../../testing/app/node-work.ts'
 import { isConverged } from '../health.ts'
 import { isFromBadRelease, isStuckForGood } from './bad-release.ts'

@@ -3,7 +3,7 @@
 // C-FRESH: a read shows every item that was acknowledged or shown before it, and none that was erased or never written.
 // C-COMMITTED: every in-sync replica has synced each item that a read shows.
 import { unitAt } from '../../../node/cluster/mirrors/ownership.ts'
-import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { Unit } from '../../../node/cluster/mirrors/ownership.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'

@@ -1,6 +1,6 @@
 // The simulator's workload for reads: every node writes, erases, queries and gets, with one mirror or with two.
-import { Fault } from '../../../runtime/fault.ts'
-import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/contracts/format-level.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { clusterFinalize } from '../../../node/commands/built-in/cluster/releases/cluster-finalize.ts'

@@ -1,6 +1,6 @@
 // Decides what a simulated app and its libraries get in place of each nondeterministic API.
 import { fileURLToPath } from 'node:url'
-import { contextOwner } from '../../../runtime/context.ts'
+import { contextOwner } from '../../../runtime/cell/context.ts'
 import { callingClock } from './calling-code.ts'
 import { patchFetchDispatcher, patchHttpAgents } from './outgoing-http.ts'
 import { cryptographySubstitutes, ruleOnHmac } from './cryptography.ts'

@@ -1,6 +1,6 @@
 // Finds the node, actor and step on whose behalf the running code calls a substitute.
-import { Cell } from '../../../runtime/cell.ts'
-import { contextMessage, contextOwner } from '../../../runtime/context.ts'
+import { Cell } from '../../../runtime/cell/cell.ts'
+import { contextMessage, contextOwner } from '../../../runtime/cell/context.ts'
 import { processClock } from '../../testing/process-context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 

@@ -1,6 +1,6 @@
 // One end of a TCP connection in virtual time. It drives a real `net.Socket` that has no handle.
 import { Socket } from 'node:net'
-import { outOfContext } from '../../../runtime/context.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 

@@ -1,6 +1,6 @@
 // Clients that read, write and move durable actors, and trigger reliable messages between them.
 import { lossKinds } from '../injected-fault.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { durableActor } from './durable-actors.ts'
 import { deliveryHistoryOf, pendingDeliveries, poisonOf } from '../../testing/history/extract-deliveries.ts'
 import { LinearLog } from '../../testing/linearizability/log.ts'

@@ -1,7 +1,7 @@
 // Clients that append to durable entities, and check that every read has all values acknowledged or read before it.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena } from './story.ts'
 

@@ -1,7 +1,7 @@
 // The simulator's default workload: clients perform random operations on actors across the cluster.
 import { gossipMs } from '../../../runtime/cluster/groups/groups.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { volatileDefinitionAt, VolatileClients } from './volatile-clients.ts'
 import { DurableClients } from './durable-clients.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'

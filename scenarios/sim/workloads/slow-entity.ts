@@ -1,8 +1,8 @@
 // An entity that a shard handoff must wait for: its timer prevents passivation, and its `stopping` hook takes time.
 import { defineActor } from 'troupe'
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 
 /** Longer than a council decision on the slowest network. */
 const stopMs = 400

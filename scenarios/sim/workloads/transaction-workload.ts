@@ -1,6 +1,6 @@
 // Transactions and plain asks on shared lists. Together they must be strictly serializable.
 import { transactOn } from '../../../runtime/durable/transaction/transact.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { checkLinearizable } from '../../testing/linearizability/check-linearizable.ts'
 import { LinearLog } from '../../testing/linearizability/log.ts'

@@ -1,7 +1,7 @@
 // Clients that spawn, tell, ask, watch, move, stop and crash volatile actors from all nodes.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Arena } from './story.ts'

@@ -1,8 +1,8 @@
 // The test of an app, as its author writes it once for the simulator, the chaos harness and scenarios.
 import { App, defineApp } from '../../../node/apps/app.ts'
 import { importUserModule } from '../../../node/platform/modules/module-hooks.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { mayRetry } from '../../../runtime/protocol/outage.ts'
 import type { Socket } from 'node:net'
 import type { TypedClient } from '../../../node/client/app-types.ts'
 import type { Caller } from '../../../node/commands/framework/access.ts'

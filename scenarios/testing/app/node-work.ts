@@ -4,7 +4,7 @@ import { journalSource, rebuildState } from '../../../runtime/durable/state/repl
 import type { Node } from '../../../node/node.ts'
 import type { History } from '../../../node/features/workflows/history.ts'
 import type { WakeTime } from '../../../runtime/contracts/journal.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 
 /** A run with a step in progress has a timer that is due within this time. A retry this near is also waited for. */
 const nearMs = 60_000

@@ -1,8 +1,8 @@
 // C-ACCOUNT: the message counters balance and every sent message is accounted for.
-import { isBalanced } from '../../../runtime/diagnostics/accounting.ts'
+import { isBalanced } from '../../../runtime/cell/diagnostics/accounting.ts'
 import { isComplete } from '../history/history.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { Account } from '../../../runtime/diagnostics/accounting.ts'
+import type { Account } from '../../../runtime/cell/diagnostics/accounting.ts'
 import type { History, Id, Sent } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 

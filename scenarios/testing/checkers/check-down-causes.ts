@@ -1,7 +1,7 @@
 // C-WATCH in a cluster: every down notification reports a real termination with the correct cause.
 import { broken, kept } from './verdict.ts'
 import type { Down, Id, Watched } from '../history/history.ts'
-import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
+import type { ExitCause } from '../../../runtime/protocol/exit.ts'
 import type { HomeCause } from '../../../runtime/cluster/state/change.ts'
 import type { Verdict } from './verdict.ts'
 

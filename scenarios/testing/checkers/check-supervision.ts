@@ -9,7 +9,7 @@ import type {
   LifecycleHistory,
   Spawned,
 } from '../history/lifecycle-history.ts'
-import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
+import type { ExitCause } from '../../../runtime/protocol/exit.ts'
 import type { Verdict } from './verdict.ts'
 
 /**

@@ -1,7 +1,7 @@
 // C-WATCH: a watch delivers exactly one down with the correct cause, unless it is cancelled or the watcher terminates.
 import { isComplete } from '../history/history.ts'
 import { broken, kept, missing } from './verdict.ts'
-import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
+import type { ExitCause } from '../../../runtime/protocol/exit.ts'
 import type { Down, History, HistoryEvent, Id } from '../history/history.ts'
 import type { Verdict } from './verdict.ts'
 

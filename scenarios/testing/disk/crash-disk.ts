@@ -1,6 +1,6 @@
 // An in-memory disk with injectable crashes, errors and corruption.
 import { diskFault, folderLocked } from '../../../runtime/contracts/disk-fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { CrashFile } from './crash-file.ts'
 import { DiskFaultInjector } from './fault-injector.ts'

@@ -1,8 +1,8 @@
 // An open file of a CrashDisk.
 import { checkOffset, diskFault } from '../../../runtime/contracts/disk-fault.ts'
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import type { DiskFile, OpenMode } from '../../../runtime/contracts/disk.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { DiskFaultInjector, InjectedDiskFault, DiskOp } from './fault-injector.ts'
 import type { LayeredFile } from './layered-file.ts'
 

@@ -1,5 +1,5 @@
 // Generates the file trees that are possible after a machine crash.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { DiskFolder, DiskTree, keepChange } from './disk-tree.ts'
 import { LayeredFile } from './layered-file.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'

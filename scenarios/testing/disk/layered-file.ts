@@ -1,5 +1,5 @@
 // An in-memory file with durable contents, visible contents and unsynced changes.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 import { DiskContent } from './disk-content.ts'
 import { sectorCount, tear } from './torn-write.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'

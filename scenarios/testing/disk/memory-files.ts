@@ -1,5 +1,5 @@
 // An in-memory implementation of the whole-file Disk interface.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
 
 export class MemoryFiles implements Disk {

@@ -1,6 +1,6 @@
 // An in-memory Table whose simulated crashes lose its most recent batches, each atomically.
-import { invariant } from '../../../runtime/invariant.ts'
-import { partitionPoint } from '../../../runtime/binary-search.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { partitionPoint } from '../../../runtime/base/binary-search.ts'
 import type { Table, TableChange, TableEntry, TableRange } from '../../../node/journal/index/table.ts'
 
 /** Batches that a crash can lose; older ones are durable. */

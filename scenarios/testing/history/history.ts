@@ -1,6 +1,6 @@
 // The chronological message, ask and watch events that checkers take as input.
-import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
-import type { Account } from '../../../runtime/diagnostics/accounting.ts'
+import type { ExitCause } from '../../../runtime/protocol/exit.ts'
+import type { Account } from '../../../runtime/cell/diagnostics/accounting.ts'
 
 /** Unique per message, ask or watch within a history. */
 export type Id = string | number

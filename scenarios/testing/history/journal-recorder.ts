@@ -11,7 +11,7 @@ import type {
   RecentRecord,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { JournalEvent, JournalHistory, HistoryRecord } from './journal-history.ts'
 
 export class JournalRecorder implements Journal {

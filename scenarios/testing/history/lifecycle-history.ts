@@ -1,7 +1,7 @@
 // Actor lifecycle events for the supervision checkers.
-import type { Halted } from '../../../runtime/diagnostics/event-log.ts'
-import type { ExitCause } from '../../../runtime/lifecycle/exit.ts'
-import type { ChildSpec, Directive, SupervisionSpec } from '../../../runtime/supervision.ts'
+import type { Halted } from '../../../runtime/cell/diagnostics/event-log.ts'
+import type { ExitCause } from '../../../runtime/protocol/exit.ts'
+import type { ChildSpec, Directive, SupervisionSpec } from '../../../runtime/definitions/supervision.ts'
 
 /** Unique within a history, even if a path is reused. The guardian is 0. */
 export type ActorId = number

@@ -7,7 +7,7 @@ import { diagnose } from '../../../actors/healing/analyze/root-cause.ts'
 import { History } from '../../../actors/healing/monitor/history.ts'
 import { UsualRange } from '../../../actors/healing/monitor/usual-range.ts'
 import { simulate } from '../../../bench/healing/healthy-day.ts'
-import { estimateBytes } from '../../../runtime/diagnostics/state-size.ts'
+import { estimateBytes } from '../../../runtime/messaging/state-size.ts'
 
 const wave = (index: number) => 100 + 10 * Math.sin(index / 3)
 const series = (length: number, value: (index: number) => number) =>

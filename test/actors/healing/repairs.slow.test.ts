@@ -4,7 +4,7 @@ import { defineActor } from 'troupe'
 import { expect, test } from 'vitest'
 import { ConcurrencyLimiter } from '../../../node/commands/admin/repair/concurrency-limiter.ts'
 import { eventually, scratch, startHealing } from './support.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 test('a breaker refuses only the asks of the failing handler, and closes when that works again', async () => {
   await using loop = await startHealing()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { memoryBudget } from '../../../node/platform/memory-budget.ts'
+import { memoryBudget } from '../../../node/platform/memory/memory-budget.ts'
 import { ReadMemory } from '../../../node/apps/read-memory.ts'
 
 /** The most loads that ran at once. */

@@ -1,7 +1,7 @@
 // Subcommand groups injected by the entry point.
 import { expect, test } from 'vitest'
 import { count } from '../../../node/commands/framework/parameters.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { runOffline } from '../../../node/cli/offline.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { programHelp } from '../../../node/service/program.ts'

@@ -2,7 +2,7 @@
 import { describe } from 'vitest'
 import { promisesContract } from '../../contracts/actor-guarantees.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
-import type { ClusterPlace } from '../../../runtime/actor.ts'
+import type { ClusterPlace } from '../../../runtime/definitions/actor.ts'
 import type { World } from '../../contracts/actor-guarantees.ts'
 
 const load = [new URL('../hosting/threads/fixtures/movable-actors.ts', import.meta.url).pathname]

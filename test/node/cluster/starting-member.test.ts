@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
 import { Cluster } from '../../../node/cluster/cluster.ts'
 import { liveHubOf } from '../../../node/features/live-views/live-hub.ts'
-import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const tally = defineEntity('tally', {

@@ -1,7 +1,7 @@
 // The command `ask` reaches an entity once, also while its shard moves.
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, Fault } from 'troupe'
-import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { writerOf } from '../../../runtime/cluster/state/replicas/replica-set.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 let refusals = 0

@@ -1,7 +1,7 @@
 // Timeout and cancellation helpers.
 import { expect, test } from 'vitest'
 import { ManualClock } from 'troupe/testing'
-import { expired, unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
+import { expired, unlessAborted, within } from '../../../runtime/time/timeout.ts'
 
 test('returns the result in time, or expired', async () => {
   const clock = new ManualClock()

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { openDesks } from './fixtures/cluster-console.ts'
 import type { Answer } from '../../../node/commands/framework/format/envelope.ts'
-import type { EventLog } from '../../../runtime/diagnostics/event-log.ts'
+import type { EventLog } from '../../../runtime/cell/diagnostics/event-log.ts'
 import type { ClusterDesks } from './fixtures/cluster-console.ts'
 
 const three = ['a', 'b', 'c'] as const

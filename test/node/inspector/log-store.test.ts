@@ -9,7 +9,7 @@ import {
   pathsOf,
 } from '../../../node/inspector/logs/log-store.ts'
 import { defineActor, startNode } from '../../../index.ts'
-import { LoadMeter } from '../../../runtime/diagnostics/load-meter.ts'
+import { LoadMeter } from '../../../runtime/cell/diagnostics/load-meter.ts'
 
 const record = {
   level: 'error',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isTruncated, stateChanges } from '../../../node/inspector/web/entity/state-changes.ts'
-import { plain } from '../../../node/platform/plain.ts'
+import { plain } from '../../../node/platform/json/plain.ts'
 
 const state = (length: number) => plain({ rows: Array.from({ length }, () => 0), balance: 5 })
 const map = (fields: object) => plain({ owed: new Map(Object.entries(fields)) })

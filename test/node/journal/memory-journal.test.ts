@@ -1,7 +1,7 @@
 // Tests the memory journal's contract, capacity and fault injection.
 import { describe, expect, test } from 'vitest'
 import { appendOf, keep, told, Writer } from '../../contracts/journal-writer.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'

@@ -1,6 +1,6 @@
 // A process that writes up to its file size limit and prints the results.
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 const [path = ''] = process.argv.slice(2)
 const file = await new SystemDurableDisk().open(path, 'create')

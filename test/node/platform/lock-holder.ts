@@ -1,6 +1,6 @@
 // A process that locks a folder, prints the result, and runs until killed or stdin closes.
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 const [folder = ''] = process.argv.slice(2)
 

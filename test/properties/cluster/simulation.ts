@@ -1,5 +1,5 @@
 // One seeded cluster simulation with random clients and faults, followed by recovery.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { ActivityLog, parent, soul, sprite } from './recording-actor.ts'
 import { Nemesis, injectedFaults } from './nemesis.ts'
 import { isHealthy, describeCluster, describeOwners } from './health.ts'

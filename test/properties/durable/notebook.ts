@@ -1,6 +1,6 @@
 // Durable actors that record numbers with each persistence method.
 import { defineActor, Fault } from '../../../index.ts'
-import type { SnapshotOptions } from '../../../runtime/actor.ts'
+import type { SnapshotOptions } from '../../../runtime/definitions/actor.ts'
 
 /** Writes acknowledged to the actor, in order, across incarnations. */
 export interface AckLog {

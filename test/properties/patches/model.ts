@@ -1,6 +1,6 @@
 // Compares entities with large states to plain objects: in memory, in the index, in `$state` and after restarts.
 import { expect } from 'vitest'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { upgraded } from './box.ts'
 import { change, dice, initial, modelRef, textOf } from './changes.ts'
 import { box as first } from './release-1.ts'

@@ -1,7 +1,7 @@
 // A tree, and a replay of its encoded patches, both equal a plain model after generated changes.
 import { expect, test } from 'vitest'
 import { BodyCodec } from '../../../node/journal/commit-codec.ts'
-import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
 import { patchedState } from '../../../runtime/durable/state/patches/apply.ts'
 import { StateTree } from '../../../runtime/durable/state/patches/state-tree.ts'
 import { UnfitState } from '../../../runtime/durable/state/patches/tree-builder.ts'

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { courier, depot, nextNote, tally } from './couriers.ts'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'

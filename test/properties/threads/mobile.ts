@@ -1,9 +1,9 @@
 // A scripted, movable actor that records its history.
 import { defineActor, Fault } from 'troupe'
-import { isThenable } from '../../../runtime/thenable.ts'
+import { isThenable } from '../../../runtime/base/thenable.ts'
 import { recorder } from './recorder.ts'
 import type { Exit, Ref, Self } from 'troupe'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 
 /** What a message makes its receiver do. */

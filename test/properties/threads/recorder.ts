@@ -1,9 +1,9 @@
 // Records the history of all simulated threads and locates actors.
-import { absent, detached, ended, settling } from '../../../runtime/cell-flags.ts'
+import { absent, detached, ended, settling } from '../../../runtime/cell/cell-flags.ts'
 import type { TestNode } from 'troupe/testing'
 import type { Exit } from 'troupe'
-import type { Cell } from '../../../runtime/cell.ts'
-import type { LifecycleEvent } from '../../../runtime/diagnostics/event-log.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
+import type { LifecycleEvent } from '../../../runtime/cell/diagnostics/event-log.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { HistoryEvent } from '../../../scenarios/testing/history/history.ts'
 

@@ -5,7 +5,7 @@ import { defineWorkflow } from 'troupe'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { bodyOf, program, reference, tickMs } from './program.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Program } from './program.ts'
 
 /** The first two restart the run from its journal; after the third it goes on without the write. */

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineEntity, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { pause } from '../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../runtime/time/pause.ts'
 
 const minute = 60_000
 const desk = defineEntity('desk', {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor, defineWorkflow, Fault } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
-import { isOutage } from '../../../runtime/messaging/outage.ts'
+import { isOutage } from '../../../runtime/protocol/outage.ts'
 
 async function start() {
   const journal = new MemoryJournal(new ManualClock())

@@ -5,7 +5,7 @@ import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { Ref } from '../../../index.ts'
-import type { SnapshotOptions } from '../../../runtime/actor.ts'
+import type { SnapshotOptions } from '../../../runtime/definitions/actor.ts'
 
 function counting(snapshots: SnapshotOptions, applied: number[], version = 1) {
   return defineActor('count', {

@@ -1,6 +1,6 @@
 // Stored work that meets a bug waits, is listed, and continues once and in order.
 import { expect, test } from 'vitest'
-import { settling } from '../../../runtime/cell-flags.ts'
+import { settling } from '../../../runtime/cell/cell-flags.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { defineActor, defineCron, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'

@@ -7,8 +7,8 @@ import {
   deadLettersKeptMax,
   quarantineKeptMax,
 } from '../../../runtime/messaging/dead-letters.ts'
-import { estimateBytes } from '../../../runtime/diagnostics/state-size.ts'
-import { Envelope } from '../../../runtime/messaging/envelope.ts'
+import { estimateBytes } from '../../../runtime/messaging/state-size.ts'
+import { Envelope } from '../../../runtime/protocol/envelope.ts'
 import type { Ref } from 'troupe'
 
 const letter = (name: number | string): Envelope =>

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineActor, startNode } from 'troupe'
 import { caller, durableCounter } from './retry-actors.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 
 const load = [new URL('retry-actors.ts', import.meta.url).href]
 

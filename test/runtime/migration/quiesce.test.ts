@@ -1,11 +1,11 @@
 // Quiescence of idle and busy subtrees, and its timeout.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
-import { paused, quiescePending } from '../../../runtime/cell-flags.ts'
+import { paused, quiescePending } from '../../../runtime/cell/cell-flags.ts'
 import { quiesce, subtree } from '../../../runtime/migration/quiesce.ts'
 import { MigrationHarness } from './harness.ts'
 import type { Ref, Self } from 'troupe'
-import type { Cell } from '../../../runtime/cell.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
 
 let carrier = new MigrationHarness()
 afterEach(async () => {

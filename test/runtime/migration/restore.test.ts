@@ -1,7 +1,7 @@
 // Capture and restore preserve all actor data, and counters reconcile on both sides at each step.
 import { afterEach, describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
-import { paused, suspended } from '../../../runtime/cell-flags.ts'
+import { paused, suspended } from '../../../runtime/cell/cell-flags.ts'
 import { MigrationHarness } from './harness.ts'
 import type { Exit, Ref, Self } from 'troupe'
 

@@ -10,8 +10,8 @@ import {
   tokens,
 } from '../../../transports/codec/tokens.ts'
 import { shapeCacheFramesMin } from '../../../transports/codec/shape-cache.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { payloadDepthMax } from '../../../runtime/protocol/payload.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { admit, LaneCodec, rawBody, send } from './round-trip.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'

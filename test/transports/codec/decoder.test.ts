@@ -1,12 +1,12 @@
 // Tests that both codecs preserve values and types and return unshared memory.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
 import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { admit, LaneCodec, send, StorageCodec } from './round-trip.ts'
-import type { Host } from '../../../runtime/cell.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 const kinds = [
   { kind: 'lane', Trip: LaneCodec },

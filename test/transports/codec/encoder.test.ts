@@ -1,8 +1,8 @@
 // Tests payload validation, its error messages and buffer transfer.
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
-import { payloadDepthMax, payloadNodesMax } from '../../../runtime/messaging/payload.ts'
+import { payloadDepthMax, payloadNodesMax } from '../../../runtime/protocol/payload.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { attempt } from './round-trip.ts'
 

@@ -1,9 +1,9 @@
 // Tests copying payloads between lanes. The oracle is the decoder: a copy must arrive as the original would have.
 import { isDeepStrictEqual } from 'node:util'
 import { expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { PackedPayload } from '../../../transports/codec/packed-payload.ts'
-import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
+import { payloadDepthMax } from '../../../runtime/protocol/payload.ts'
 import { plainBytes } from '../../../transports/codec/plain.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { resetFlag, shapesMax, shortShape, tokens } from '../../../transports/codec/tokens.ts'

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
-import { findPayloadProblem } from '../../../runtime/messaging/payload.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { findPayloadProblem } from '../../../runtime/protocol/payload.ts'
 import { attempt, LaneCodec, send, StorageCodec } from './round-trip.ts'
 
 const noRefs = (): boolean => false

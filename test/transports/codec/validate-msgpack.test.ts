@@ -1,10 +1,10 @@
 // Tests that malformed and mutated bodies are rejected before msgpackr parses them.
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { bodyDepthMax } from '../../../transports/codec/tokens.ts'
 import { validateMsgpack } from '../../../transports/codec/validate-msgpack.ts'
-import { payloadDepthMax } from '../../../runtime/messaging/payload.ts'
+import { payloadDepthMax } from '../../../runtime/protocol/payload.ts'
 import { admit, send, StorageCodec } from './round-trip.ts'
 
 const refused: [what: string, body: number[]][] = [

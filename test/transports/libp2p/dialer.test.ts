@@ -1,7 +1,7 @@
 // Tests dialling and listening: invalid addresses, unreachable peers, simultaneous dials and authentication.
 import { createServer } from 'node:net'
 import { expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { dialFailed } from '../../../transports/libp2p/dial-failure.ts'
 import { openLibp2pTransport } from '../../../transports/libp2p/libp2p-transport.ts'

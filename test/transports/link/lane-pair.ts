@@ -9,7 +9,7 @@ import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
 import type { InboundRecord } from '../../../transports/link/lane-reader.ts'
 import type { UnsentRecord } from '../../../transports/link/lane-writer.ts'
-import type { Fault } from '../../../runtime/fault.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
 import type { Wire } from '../../../runtime/contracts/wire.ts'
 import type { MemoryWireOptions } from '../../../transports/memory/memory-direction.ts'
 

@@ -1,9 +1,9 @@
 // Fixture: fully connected runtimes with a directory that the test controls.
 import { defineActor } from 'troupe'
-import { detached } from '../../../runtime/cell-flags.ts'
+import { detached } from '../../../runtime/cell/cell-flags.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { memoryWires } from '../../../transports/memory/memory-wire.ts'
-import { findInAncestors } from '../../../runtime/path.ts'
+import { findInAncestors } from '../../../runtime/contracts/path.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { chainOf, remoteChainMax, RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
-import { Envelope } from '../../../runtime/messaging/envelope.ts'
+import { Envelope } from '../../../runtime/protocol/envelope.ts'
 import { RemoteAddress } from '../../../runtime/contracts/remote-address.ts'
 import { RuntimeMesh } from '../routing/runtime-mesh.ts'
 import type { ReplySender } from '../../../transports/rpc/remote-origin.ts'

@@ -1,6 +1,6 @@
 // Tests dialling, backoff, stream selection and stream replacement.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { redialMs } from '../../../transports/session/backoff.ts'

@@ -1,5 +1,5 @@
 // Decodes hex and Base64, but only in their canonical form.
-import { toBase64, toHex } from '../../../runtime/bytes/text-encodings.ts'
+import { toBase64, toHex } from '../../../runtime/base/bytes/text-encodings.ts'
 
 /** Undefined unless it is pairs of lower-case digits. */
 export function fromHex(text: string): Uint8Array | undefined {

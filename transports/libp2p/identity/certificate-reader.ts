@@ -1,5 +1,5 @@
 // A strict, size-limited parser for the X.509 certificates of nodes and CAs.
-import { toBase64 } from '../../../runtime/bytes/text-encodings.ts'
+import { toBase64 } from '../../../runtime/base/bytes/text-encodings.ts'
 import { fromBase64 } from './byte-text.ts'
 import { oids } from './certificate-oids.ts'
 import { certificateBytesMax, DerReader, malformed } from './der-reader.ts'

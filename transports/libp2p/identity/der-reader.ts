@@ -1,6 +1,6 @@
 // A sequential reader for untrusted DER.
-import { toHex } from '../../../runtime/bytes/text-encodings.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { toHex } from '../../../runtime/base/bytes/text-encodings.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { tag } from './der-writer.ts'
 
 /** Bytes of a certificate. */

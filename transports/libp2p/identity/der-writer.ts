@@ -1,5 +1,5 @@
 // DER encoding of the ASN.1 types used in certificates.
-import { invariant } from '../../../runtime/invariant.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
 
 /** ASN.1 tags, including the constructed bit. */
 export const tag = {

@@ -1,5 +1,5 @@
 // Maps OpenSSL handshake errors to fault codes.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { malformed } from './der-reader.ts'
 
 const hints = {

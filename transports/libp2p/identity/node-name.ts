@@ -1,7 +1,7 @@
 // Peer ids, libp2p key encodings and the SPIFFE id in a node's certificate.
 import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { NodeKind, PeerId } from '../../../runtime/contracts/transport.ts'
 
 /** libp2p's protobuf prefixes for an Ed25519 public key (32 bytes) and private key (64 bytes). */

@@ -1,7 +1,7 @@
 // Verifies a TLS socket or a certificate and returns the authenticated peer.
-import { toHex } from '../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../runtime/base/bytes/text-encodings.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { signerOf, verifyValidityPeriod } from './certificate-chain.ts'
 import { certificateFromPem, pemOf, readCertificate } from './certificate-reader.ts'
 import { classicalChannel, refusedChain } from './handshake-fault.ts'

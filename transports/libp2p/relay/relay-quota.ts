@@ -1,5 +1,5 @@
 // A token bucket per peer for relayed traffic. A peer over its quota is paused; no data is dropped.
-import { BoundedMap } from '../../../runtime/bounded-map.ts'
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 import type { SecureConnection } from '../secure-connection.ts'

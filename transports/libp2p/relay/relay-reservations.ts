@@ -1,5 +1,5 @@
 // Maintains this node's relay reservations and replaces lost ones.
-import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
+import { backoffMs } from '../../../runtime/time/backoff.ts'
 import { withPeer } from '../node-address.ts'
 import type { Listener, Transport, Upgrader } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'

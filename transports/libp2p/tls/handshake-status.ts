@@ -1,6 +1,6 @@
 // The status byte that a server sends after the handshake. A TLS 1.3 client finishes before its certificate is checked,
 // so it needs this to learn of a rejection.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { TLSSocket } from 'node:tls'
 
 /** Also sent to unauthenticated clients, so it must reveal nothing sensitive. */

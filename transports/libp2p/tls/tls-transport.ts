@@ -9,7 +9,7 @@ import { TlsConnection } from './tls-connection.ts'
 import { TlsListener, remoteOf } from './tls-listener.ts'
 import { dialTls } from './tls-handshake.ts'
 import { thrownError } from '../thrown-error.ts'
-import { KeyedLimit } from '../../../runtime/keyed-limit.ts'
+import { KeyedLimit } from '../../../runtime/base/keyed-limit.ts'
 import type { TLSSocket } from 'node:tls'
 import type {
   Connection,

@@ -1,5 +1,5 @@
 // One dial that may use the direct link, a path through relays, or both. The first stream to open wins.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { isSamePath } from './path-policy.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { PeerId, PeerStream, Purpose } from '../../../runtime/contracts/transport.ts'

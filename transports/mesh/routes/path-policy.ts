@@ -1,5 +1,5 @@
 // Pure decisions about paths: what a path costs and when another one is worth a switch.
-import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
+import { backoffMs } from '../../../runtime/time/backoff.ts'
 import type { PeerId } from '../../../runtime/contracts/transport.ts'
 
 /** Relays on one path. */

@@ -1,5 +1,5 @@
 // The state machine that chooses the path to one node: failover, switching to a better path, and return.
-import { backoffMs } from '../../../runtime/scheduling/backoff.ts'
+import { backoffMs } from '../../../runtime/time/backoff.ts'
 import { DialRace } from './dial-race.ts'
 import { DirectProbe } from './direct-probe.ts'
 import { PathMonitor } from './path-monitor.ts'

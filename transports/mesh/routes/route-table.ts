@@ -3,7 +3,7 @@
 // A node asks only about destinations that it cannot reach well, so a healthy cluster exchanges nothing but probes.
 // A neighbour offers only paths that carry its own session and have just responded, so routes to a dead node
 // disappear in one round.
-import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { nextTickMs } from '../../../runtime/time/next-tick.ts'
 import { EventLoopLag } from '../../../runtime/cluster/failure/event-loop-lag.ts'
 import { decodeMeshMessage, encodeJson, queryPeersMax } from './mesh-message.ts'
 import { isSimplePath, relayCostMs } from './path-policy.ts'

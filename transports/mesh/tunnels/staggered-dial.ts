@@ -2,7 +2,7 @@
 //
 // A NAT drops packets silently, and so does a cut link to a proxy. In sequence, their timeouts would add up to more
 // than the time after which a node behind a broken link is removed.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type {

@@ -1,5 +1,5 @@
 // Opens, accepts and relays `mesh` streams, within the limits on relayed connections.
-import { Fault } from '../../../runtime/fault.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import { CompressedStream } from './compressed-stream.ts'
 import { dialStaggered } from './staggered-dial.ts'
 import { encodeRequest, RequestStream } from './tunnel-request.ts'

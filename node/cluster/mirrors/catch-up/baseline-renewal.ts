@@ -1,7 +1,7 @@
 // Keeps the baselines with in-sync mirrors recent, so that a catch-up after a restart has little to compare.
 // The same comparison matches a copy for the reads of its node, which ask for it with `matchSoon`.
 import { baselineWith, comparisonGroups, ShardComparison } from './shard-comparison.ts'
-import { openMembersOf } from '../../../../runtime/cluster/state/held-placement.ts'
+import { openMembersOf } from '../../../../runtime/cluster/state/replicas/held-placement.ts'
 import { wantedCopiesOf } from '../ownership.ts'
 import type { ComparisonDeps } from './shard-comparison.ts'
 

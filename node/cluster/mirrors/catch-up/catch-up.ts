@@ -2,8 +2,8 @@
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { listActors } from '../list-records.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
+import { shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { comparisonGroups, ShardComparison } from './shard-comparison.ts'
 import type { ComparisonDeps } from './shard-comparison.ts'
 

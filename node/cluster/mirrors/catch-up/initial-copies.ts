@@ -1,6 +1,6 @@
 // Tells whether the copies that a node's start calls for are complete, so that the next node of a rollout may stop.
 import { isOpen } from '../../../../runtime/cluster/state/member.ts'
-import { inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
+import { inSyncMembers } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { unitAt, wantedCopiesOf } from '../ownership.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 

@@ -7,11 +7,11 @@
 //
 // Step 2 only reads, so nodes that start together check each other. If each is behind the other, their copies are merged.
 // Invariant: a unit is served from one rolled-back disk only if no other holder has answered.
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { replicaUpdatesMax } from '../../../../runtime/cluster/commands/command.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
-import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { emptyVersion, recordVersions, streamVersion } from '../failover/record-versions.ts'
 import { tracesAtOnceMax } from '../failover/replica-query.ts'
 import { isNewer } from '../resume-point.ts'

@@ -9,9 +9,9 @@
 // baseline, or found equal in step 3. The owner's writes in flight need no care: they land after a tip, and are compared
 // next time.
 import { endMark, listStreams, markOf, unknownMark } from './stream-listing.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../../runtime/fault.ts'
-import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { transferAll, transfersAtOnceMax } from '../transfer-records.ts'
 import { scanGroups } from '../list-records.ts'
 import { notOwnerFault } from '../ownership.ts'

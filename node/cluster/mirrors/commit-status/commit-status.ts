@@ -5,10 +5,10 @@
 // are candidates: listed once for each ownership, and committed like recovered records when a read first needs them.
 // A handoff passes the list on. A record that is still being synced is in no listing, and is a candidate too.
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../../runtime/fault.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
-import { holdersOf, inSyncMembers, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
+import { holdersOf, inSyncMembers, shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { noteFor } from './handoff-notes.ts'
 import { LateRecords } from './late-records.ts'
 import { listInherited } from './list-inherited.ts'

@@ -1,6 +1,6 @@
 // A baseline may cover only committed records, because a later owner looks for uncommitted ones only after its baseline.
-import { holdersOf, inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
-import { within } from '../../../../runtime/scheduling/timeout.ts'
+import { holdersOf, inSyncMembers } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { within } from '../../../../runtime/time/timeout.ts'
 import type { CommitStatus } from './commit-status.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 

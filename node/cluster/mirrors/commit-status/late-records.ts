@@ -1,6 +1,6 @@
 // Knows the records of former owners that this node is still storing. The journal lists a record only once it is synced,
 // so whoever lists a shard after a change of owner must wait for them.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { unitAt } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 

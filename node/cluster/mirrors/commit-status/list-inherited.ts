@@ -1,6 +1,6 @@
 // Finds the streams whose last records an earlier owner may have left uncommitted. A baseline covers only committed
 // records, so these are among the streams that this node has logged since its newest baseline.
-import { shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { listStreams, versionIn } from '../catch-up/stream-listing.ts'
 import type { Listing, StreamPage } from '../catch-up/stream-listing.ts'
 import type { ReplicationContext } from '../replication-context.ts'

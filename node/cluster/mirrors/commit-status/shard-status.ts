@@ -7,7 +7,7 @@
 //
 // Being in sync only means that a copy lacks no acknowledged record. After a failover or a failed append, either node may
 // also have a record that was never acknowledged. A comparison removes such differences, and so matches the copy.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { Unit } from '../ownership.ts'
 
 /** The streams that may be uncommitted. Holds only for the ownership that begins with this epoch. */

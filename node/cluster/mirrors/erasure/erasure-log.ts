@@ -1,7 +1,7 @@
 // The erasures that this node has carried out, in a stream of its journal that is not replicated.
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
-import { isPath } from '../../../../runtime/path.ts'
+import { isPath } from '../../../../runtime/contracts/path.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Durability } from '../../../../runtime/durable/durable-context.ts'
 import type { EndedStreams } from '../../../journal/end-subtree.ts'

@@ -1,6 +1,6 @@
 // Replaces the records that neither the local log nor its index can supply. The node rejoins with an unverified journal,
 // so that it counts as no mirror, discards those copies, and gets them again like any that it lacks.
-import { inSyncMembers } from '../../../../runtime/cluster/state/replica-set.ts'
+import { inSyncMembers } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
 import { appendTo } from '../../../../runtime/durable/stream-writes.ts'

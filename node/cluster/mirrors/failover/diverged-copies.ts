@@ -1,7 +1,7 @@
 // Saves a diverging copy as a journal export before it is reset.
 import { endText, exportFormat, headText, recordText } from '../../../journal/import-export/export-line.ts'
 import { ExportWriter } from '../../../journal/import-export/export-file.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
 import { textHash } from '../../../../runtime/cluster/placement/text-hash.ts'
 import type { DurableDisk } from '../../../../runtime/contracts/disk.ts'

@@ -1,10 +1,10 @@
 // Fetches a durable root's latest records before it starts on a different node.
 import { recordsUnavailable } from '../../../hosting/thread-rpc/unavailable.ts'
-import { threadEpochs } from '../../../hosting/threads/directory/cluster-directory.ts'
+import { threadEpochs } from '../../../hosting/directory/cluster-directory.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Definitions } from '../../../platform/modules/definitions.ts'
 import type { Mirrors } from '../mirrors.ts'
-import type { RootSpawnRequest } from '../../../hosting/threads/directory/spawn-request.ts'
+import type { RootSpawnRequest } from '../../../hosting/directory/spawn-request.ts'
 
 export interface FetchLatestDeps {
   readonly definitions: Definitions

@@ -5,23 +5,23 @@ import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { notOwnerFault } from '../ownership.ts'
 import { recordsUnavailable, recordsUnreachable } from '../../../hosting/thread-rpc/unavailable.ts'
 import { scanGroups } from '../list-records.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import {
   holdersOf,
   inSyncMembers,
   missingHolders,
   shardIn,
   splitMembers,
-} from '../../../../runtime/cluster/state/replica-set.ts'
-import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
-import { findInAncestors } from '../../../../runtime/path.ts'
+} from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { stoppedEpochOf } from '../../../../runtime/cluster/state/replicas/stopped-roots.ts'
+import { findInAncestors } from '../../../../runtime/contracts/path.ts'
 import { sendRecordsCall } from '../../moves/move-calls.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { CommitStatus } from '../commit-status/commit-status.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { ReplicaQuery } from './replica-query.ts'
-import type { ReplicaSet } from '../../../../runtime/cluster/state/replica-set.ts'
+import type { ReplicaSet } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import type { ReplicaSets } from '../in-sync/replica-sets.ts'
 import type { Unit } from '../ownership.ts'
 import type { UpdateQueue } from '../in-sync/update-queue.ts'

@@ -3,9 +3,9 @@ import {
   expectsSecondCopy,
   shardsByCopies,
   stoppedRootsByCopies,
-} from '../../../../runtime/cluster/state/live-copies.ts'
+} from '../../../../runtime/cluster/state/replicas/live-copies.ts'
 import type { ReplicationContext } from '../replication-context.ts'
-import type { CopyStatistics } from '../../../../runtime/cluster/state/live-copies.ts'
+import type { CopyStatistics } from '../../../../runtime/cluster/state/replicas/live-copies.ts'
 
 /** How long shards have one copy outside a hold before that is reported. */
 const singleForMs = 60_000

@@ -4,11 +4,11 @@ import {
   heldNodesOf,
   openMembersOf,
   placementHoldMs,
-} from '../../../../runtime/cluster/state/held-placement.ts'
+} from '../../../../runtime/cluster/state/replicas/held-placement.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Command } from '../../../../runtime/cluster/commands/command.ts'
-import type { HeldPlacement } from '../../../../runtime/cluster/state/held-placement.ts'
+import type { HeldPlacement } from '../../../../runtime/cluster/state/replicas/held-placement.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 
 export class HoldMonitor {

@@ -1,5 +1,5 @@
 // Holds back the acknowledgement of locally durable records until every replica that is in sync has them.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { notOwnerFault } from '../ownership.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { ReplicatorPool } from '../replicator-pool.ts'

@@ -11,10 +11,10 @@ import {
   inSyncMembers,
   shardIn,
   splitMembers,
-} from '../../../../runtime/cluster/state/replica-set.ts'
-import { hasFloor } from '../../../../runtime/cluster/state/redundancy.ts'
-import { prefixesOf } from '../../../../runtime/path.ts'
-import { stoppedEpochOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+} from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { hasFloor } from '../../../../runtime/cluster/state/replicas/redundancy.ts'
+import { prefixesOf } from '../../../../runtime/contracts/path.ts'
+import { stoppedEpochOf } from '../../../../runtime/cluster/state/replicas/stopped-roots.ts'
 import type { ComparisonDeps } from '../catch-up/shard-comparison.ts'
 import type { CatchUp } from '../catch-up/catch-up.ts'
 import type { ReplicaState } from './replica-policy.ts'

@@ -2,7 +2,7 @@
 //
 // Nobody writes to a stopped root, so one pass is a whole copy. The council counts it only if the set's version is still
 // the one from before the pass. That version rises when the root stops, and the update is refused while it runs.
-import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/stopped-roots.ts'
+import { nextCopyOf, stoppedRootsOf } from '../../../../runtime/cluster/state/replicas/stopped-roots.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { transfersAtOnceMax } from '../transfer-records.ts'
 import type { RecordFetcher } from '../failover/record-fetcher.ts'

@@ -1,5 +1,5 @@
 // Proposes replica set updates in batches, retrying until the outcome is known.
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { replicaUpdatesMax } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'

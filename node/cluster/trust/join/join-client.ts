@@ -1,6 +1,6 @@
 // Connects a node that has a join token but no certificate to a join server.
 import { sendJoinRequest } from './join-framing.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { openJoinStream } from '../../../../transports/libp2p/join-endpoint.ts'
 import { fallbackMs, isWebSocketText } from '../../../../transports/libp2p/node-address.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'

@@ -1,6 +1,6 @@
 // Framing for join requests and responses: a four-byte big-endian length followed by the payload.
-import { Fault } from '../../../../runtime/fault.ts'
-import { exchange } from '../../peers/exchange.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { exchange } from '../exchange.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../../runtime/contracts/transport.ts'
 

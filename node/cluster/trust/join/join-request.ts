@@ -1,8 +1,8 @@
 // The join request: a certificate request with proof of key possession, authorized by a token or an earlier
 // certificate.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { certificateBytesMax } from '../../../../transports/libp2p/identity/der-reader.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { provenKey } from '../../../../transports/libp2p/identity/identity-proof.ts'
 import {
   ed25519PublicKey,

@@ -1,7 +1,7 @@
 // The join response: a certificate with the trusted roots, or a rejection.
 import { certificateFromPem, pemOf } from '../../../../transports/libp2p/identity/certificate-reader.ts'
 import { certificateBytesMax } from '../../../../transports/libp2p/identity/der-reader.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { field, readFields, textBytes, textField, writeFields } from '../tlv.ts'
 
 export const joinAnswerBytesMax = 65_536

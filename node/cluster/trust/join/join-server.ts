@@ -1,5 +1,5 @@
 // The join server: handles certificate requests for joins and renewals.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { readCertificate } from '../../../../transports/libp2p/identity/certificate-reader.ts'
 import { verifyLeaf } from '../../../../transports/libp2p/identity/verify-peer.ts'

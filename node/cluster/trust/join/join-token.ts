@@ -1,8 +1,8 @@
 // Single-use, expiring tokens that let a machine join a cluster.
-import { toBase64, toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { toBase64, toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { fromBase64, fromHex } from '../../../../transports/libp2p/identity/byte-text.ts'
 import { isClusterId } from '../cluster-id.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { field, readFields, textBytes, textField, timeBytes, timeField, writeFields } from '../tlv.ts'
 
 export interface JoinToken {

@@ -1,5 +1,5 @@
 // The client side of joining and renewal: requests a certificate and verifies the response.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { PrivateKey } from '../../../../transports/libp2p/identity/keys.ts'
 import { fingerprintOf } from '../../../../transports/libp2p/identity/verify-peer.ts'
 import { readJoinResponse, refusal } from './join-response.ts'

@@ -1,8 +1,8 @@
 // Stores the hashes of issued join tokens and which peer spent each.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import { secretBytes, sha256 } from '../../../../transports/libp2p/identity/keys.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import {
   field,
   malformed,

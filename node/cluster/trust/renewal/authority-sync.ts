@@ -1,5 +1,5 @@
 // Replicates the certificate authority's key to the voters, so that every quorum can issue certificates.
-import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
+import { backoffMs } from '../../../../runtime/time/backoff.ts'
 import { Authority } from '../authority.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { voterIdOf } from '../../consensus/voter-id.ts'

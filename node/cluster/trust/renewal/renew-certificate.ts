@@ -1,5 +1,5 @@
 // Obtains a node's next certificate, also before it has joined and after the current one has expired.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { fingerprintOf } from '../../../../transports/libp2p/identity/verify-peer.ts'
 import { openJoinStream } from '../../../../transports/libp2p/join-endpoint.ts'
 import { sendJoinRequest } from '../join/join-framing.ts'

@@ -1,6 +1,6 @@
 // Renews the certificate after two thirds of its lifetime, retrying with backoff.
-import { Fault } from '../../../../runtime/fault.ts'
-import { backoffMs } from '../../../../runtime/scheduling/backoff.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { backoffMs } from '../../../../runtime/time/backoff.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Leaf } from '../leaf.ts'
 

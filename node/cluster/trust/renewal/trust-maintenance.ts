@@ -11,7 +11,7 @@ import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { ControlClient } from '../../recovery/control-protocol.ts'
 import type { DialTarget } from '../../../../runtime/contracts/transport.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { Trust } from '../trust.ts'
 
 /** Short, because a certificate can expire while the machine sleeps. */

@@ -1,8 +1,8 @@
 // Subscriptions to lifecycle events.
-import { Fault } from '../../../../runtime/fault.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
-import type { EventKind, LifecycleEvent } from '../../../../runtime/diagnostics/event-log.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
+import type { EventKind, LifecycleEvent } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { ThreadContext } from '../../framework/context.ts'
 
 /**

@@ -2,7 +2,7 @@
 import { Feed } from '../../framework/dispatch/feed.ts'
 import { subscribeToEvents } from './event-subscription.ts'
 import { eventView } from '../../framework/format/event-view.ts'
-import type { EventKind, LifecycleEvent } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind, LifecycleEvent } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { EventView } from '../../framework/format/event-view.ts'
 import type { StreamQuery } from '../../framework/dispatch/open-sources.ts'
 

@@ -1,12 +1,12 @@
 // Probe for the succeeded and failed message counts of root subtrees.
 import { actorsUnder } from '../../framework/dispatch/actor-lookup.ts'
-import { detached } from '../../../../runtime/cell-flags.ts'
+import { detached } from '../../../../runtime/cell/cell-flags.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
-import { tallyOf } from '../../../../runtime/diagnostics/accounting.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import { tallyOf } from '../../../../runtime/cell/diagnostics/accounting.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { ThreadContext, CommandNode } from '../../framework/context.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
-import type { Tally } from '../../../../runtime/diagnostics/accounting.ts'
+import type { Tally } from '../../../../runtime/cell/diagnostics/accounting.ts'
 
 /** Maximum roots per request. */
 export const talliedRootsMax = 100

@@ -1,8 +1,8 @@
 // Validates probe input received from other nodes.
-import { eventKinds } from '../../../../runtime/diagnostics/event-log.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { eventKinds } from '../../../../runtime/cell/diagnostics/event-log.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { talliedRootsMax } from './message-counts.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { EventsProbeInput } from './lifecycle-events.ts'
 import type { PathsInput } from '../../framework/dispatch/paths.ts'
 

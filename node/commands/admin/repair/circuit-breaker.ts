@@ -1,6 +1,6 @@
 // Refuses requests that keep failing, and lets one through each second to notice the recovery.
-import { BoundedMap } from '../../../../runtime/bounded-map.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { BoundedMap } from '../../../../runtime/base/bounded-map.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 
 const failuresToOpen = 10
 const probeIntervalMs = 1_000

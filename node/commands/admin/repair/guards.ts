@@ -1,10 +1,10 @@
 // Applies circuit breakers and concurrency limits to the actors of a thread, through an interceptor that exists only meanwhile.
-import { isThenable } from '../../../../runtime/thenable.ts'
+import { isThenable } from '../../../../runtime/base/thenable.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { CircuitBreaker } from './circuit-breaker.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
-import type { InterceptedCall } from '../../../../runtime/actor.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import type { InterceptedCall } from '../../../../runtime/definitions/actor.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { CommandNode, ThreadContext } from '../../framework/context.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
 

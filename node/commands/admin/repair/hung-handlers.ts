@@ -1,5 +1,5 @@
 // Ends the hung handlers of a failed canary, since an actor cannot return to the old version during a handler.
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { endHung, isHung } from '../../../hosting/entities/hung-handler.ts'
 import { queryNodes, threadTimeoutMs } from '../statistics/node-query.ts'
 import { gather } from '../../framework/dispatch/gather.ts'

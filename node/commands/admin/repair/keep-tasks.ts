@@ -1,5 +1,5 @@
 // Makes a root refuse a move that would interrupt a task. The root decides once it is paused, so no task can slip in.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { keepsTasksUntilMs } from '../../../../runtime/migration/quiesce.ts'
 import { queryNodes, threadTimeoutMs } from '../statistics/node-query.ts'
 import { gather } from '../../framework/dispatch/gather.ts'

@@ -1,5 +1,5 @@
 // Takes a short CPU or allocation profile of a node's threads, and sums it by function.
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import type { Runtime } from 'node:inspector'
 import type { CommandNode } from '../../framework/context.ts'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { deserialize, serialize } from 'node:v8'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'

@@ -1,6 +1,6 @@
 // Lists the runs that wait for an operator as stuck work. They have no timer that would make them report after a restart
 // or a failover, so the node finds them in the workflows' indexes, without activating them.
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { compensationFailedText } from '../../../features/workflows/compensation.ts'
 import { stuckRunOf } from '../../../features/workflows/stuck-run.ts'
 import { bodyOfWorkflow } from '../../../features/workflows/workflow.ts'

@@ -1,6 +1,6 @@
 // Finds the definitions of a thread whose actors have work but complete none of it, even if no mailbox grows.
 import { hasExpiredAsk } from '../../../hosting/entities/hung-handler.ts'
-import type { Cell, Host } from '../../../../runtime/cell.ts'
+import type { Cell, Host } from '../../../../runtime/cell/cell.ts'
 import type { DefinitionTraffic } from './statistics.ts'
 
 /** Unfinished handlers that must have begun in different readings to show an outage that no caller notices. */

@@ -1,5 +1,5 @@
 // Sums the successes and failures of a thread's actors by definition, including actors that have ended or moved.
-import type { Cell, Host } from '../../../../runtime/cell.ts'
+import type { Cell, Host } from '../../../../runtime/cell/cell.ts'
 import type { DefinitionTraffic } from './statistics.ts'
 
 /** Failures of one definition that a thread describes in one reading. */

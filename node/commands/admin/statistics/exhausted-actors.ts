@@ -1,8 +1,8 @@
 // Collects the actors of a thread whose supervisor has stopped restarting them.
-import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
-import type { Cell, Host } from '../../../../runtime/cell.ts'
+import type { Exit } from '../../../../runtime/protocol/exit.ts'
+import type { Cell, Host } from '../../../../runtime/cell/cell.ts'
 import type { ExhaustedActor } from './statistics.ts'
-import type { LifecycleEvent } from '../../../../runtime/diagnostics/event-log.ts'
+import type { LifecycleEvent } from '../../../../runtime/cell/diagnostics/event-log.ts'
 
 /** Actors of one definition with an exhausted restart budget that a thread reports in one reading. */
 const exhaustedActorsMax = 100

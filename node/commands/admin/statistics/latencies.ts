@@ -1,10 +1,10 @@
 // Sums the latency histograms and operations of a node's threads, so that they never fall while the node runs.
-import { addHistogram, emptyHistogram } from '../../../../runtime/diagnostics/handler-latency.ts'
+import { addHistogram, emptyHistogram } from '../../../../runtime/cell/diagnostics/handler-latency.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { threadTimeoutMs } from './node-query.ts'
 import { OperationTotals } from './operation-totals.ts'
-import type { OperationMeter } from '../../../../runtime/diagnostics/operations.ts'
-import type { LatencyHistogram } from '../../../../runtime/diagnostics/handler-latency.ts'
+import type { OperationMeter } from '../../../../runtime/cell/diagnostics/operations.ts'
+import type { LatencyHistogram } from '../../../../runtime/cell/diagnostics/handler-latency.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
 import type { NodeQuery } from './node-query.ts'

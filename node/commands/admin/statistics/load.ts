@@ -1,8 +1,8 @@
 // Sums the busiest callers and actors of a node's threads.
-import { ranked } from '../../../../runtime/diagnostics/load-meter.ts'
+import { ranked } from '../../../../runtime/cell/diagnostics/load-meter.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { threadTimeoutMs } from './node-query.ts'
-import type { Load } from '../../../../runtime/diagnostics/load-meter.ts'
+import type { Load } from '../../../../runtime/cell/diagnostics/load-meter.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 

@@ -1,6 +1,6 @@
 // Runs a read-only query on every member, tolerating members that do not respond.
-import { expired } from '../../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { expired } from '../../../../runtime/time/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { runOnMember } from '../../framework/dispatch/command-client.ts'
 import { targetNodes } from '../../framework/dispatch/fan-out.ts'
 import type { CommandNode } from '../../framework/context.ts'

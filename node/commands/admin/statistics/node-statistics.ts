@@ -1,14 +1,14 @@
 // Collects the counters of a node's threads and of all members.
-import { down } from '../../../../runtime/cell-flags.ts'
+import { down } from '../../../../runtime/cell/cell-flags.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { getHeapStatistics } from 'node:v8'
 import { queryNodes, threadTimeoutMs } from './node-query.ts'
 import { systemUsage } from '../../../platform/system/system-usage.ts'
 import { mirrorsOf } from './mirror-lines.ts'
 import { TroubledActors, troubledRows } from './troubled-actors.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import type { HeldCounts } from '../../../features/work-hold.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type {
   DefinitionStatistics,
   MessageCounters,

@@ -1,10 +1,10 @@
 // Sums the operations of a node's threads, and attributes those that no receiver answered to a definition and node.
-import { addHistogram } from '../../../../runtime/diagnostics/handler-latency.ts'
-import { addFault, emptyCounts, otherName } from '../../../../runtime/diagnostics/operations.ts'
-import { isErrorCode } from '../../../../runtime/diagnostics/regression.ts'
+import { addHistogram } from '../../../../runtime/cell/diagnostics/handler-latency.ts'
+import { addFault, emptyCounts, otherName } from '../../../../runtime/cell/diagnostics/operations.ts'
+import { isErrorCode } from '../../../../runtime/cell/diagnostics/regression.ts'
 import { findActor } from './list-actors.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
-import type { OperationCounts, OperationMeter } from '../../../../runtime/diagnostics/operations.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
+import type { OperationCounts, OperationMeter } from '../../../../runtime/cell/diagnostics/operations.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { OperationStatistics } from './statistics.ts'
 

@@ -2,7 +2,7 @@
 import { eventView } from '../../framework/format/event-view.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { threadTimeoutMs } from './node-query.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { NodeQuery } from './node-query.ts'
 import type { Probe } from '../../framework/dispatch/probe.ts'
 import type { RecentEvent } from './statistics.ts'

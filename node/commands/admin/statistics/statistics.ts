@@ -1,14 +1,14 @@
 // The statistics that `node.admin` returns. Counters are cumulative: compute a rate from two readings.
 import type { HeldCounts } from '../../../features/work-hold.ts'
 import type { HungItem } from '../../../../runtime/contracts/stuck.ts'
-import type { FaultCount, OperationCounts } from '../../../../runtime/diagnostics/operations.ts'
+import type { FaultCount, OperationCounts } from '../../../../runtime/cell/diagnostics/operations.ts'
 import type { LeaseStatistics } from '../../../cluster/membership/lease-pauses.ts'
-import type { ActorStatus, ActorView } from '../../../../runtime/diagnostics/inspect.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
-import type { LatencyHistogram } from '../../../../runtime/diagnostics/handler-latency.ts'
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { ActorStatus, ActorView } from '../../../../runtime/cell/diagnostics/inspect.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
+import type { LatencyHistogram } from '../../../../runtime/cell/diagnostics/handler-latency.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import type { MemberStatus } from '../../../../runtime/cluster/state/member.ts'
-import type { CopyStatistics } from '../../../../runtime/cluster/state/live-copies.ts'
+import type { CopyStatistics } from '../../../../runtime/cluster/state/replicas/live-copies.ts'
 
 /** The live actors of one definition in one thread. */
 export interface DefinitionStatistics {

@@ -1,7 +1,7 @@
 // Selects the actors of a thread that have the longest mailboxes or keep failing.
-import { keepsFailing } from '../../../../runtime/diagnostics/crash-loop.ts'
-import { mailboxAgeMs } from '../../../../runtime/diagnostics/mailbox-age.ts'
-import type { Cell, Host } from '../../../../runtime/cell.ts'
+import { keepsFailing } from '../../../../runtime/cell/diagnostics/crash-loop.ts'
+import { mailboxAgeMs } from '../../../../runtime/cell/diagnostics/mailbox-age.ts'
+import type { Cell, Host } from '../../../../runtime/cell/cell.ts'
 import type { ThreadStatistics } from './statistics.ts'
 
 export const troubledRows = 5

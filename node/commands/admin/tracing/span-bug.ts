@@ -1,6 +1,6 @@
 // What a span says about a bug. The error's message is left out, because it can quote users' data.
-import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { reportsBug } from '../../../../runtime/handlers/failure-kind.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isBugAs, referenceOf } from '../../../../runtime/faults/bug-reports.ts'
 import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'

@@ -1,12 +1,12 @@
 // Records a span per handled message in one thread, and propagates the trace in W3C format through metadata.
 import { randomBytes } from 'node:crypto'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { parseTraceParent } from './trace-context.ts'
 import { bugIn } from './span-bug.ts'
 import type { SpanBug } from './span-bug.ts'
 import type { WorkSpan } from '../../../features/workflows/steps/step-report.ts'
-import type { InterceptedCall, Interceptor } from '../../../../runtime/actor.ts'
+import type { InterceptedCall, Interceptor } from '../../../../runtime/definitions/actor.ts'
 import type { Runtime } from '../../../../runtime/runtime.ts'
 
 /** Spans that a thread buffers between two collections. Further ones are dropped and counted. */

@@ -1,7 +1,7 @@
 // Starts, renews and drains the span recorders of a node's threads. A recorder that is not renewed removes itself.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { count, text } from '../../framework/parameters.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { gather } from '../../framework/dispatch/gather.ts'
 import { inputOf } from '../../framework/input.ts'
 import { SpanRecorder } from './span-recorder.ts'

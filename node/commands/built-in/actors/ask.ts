@@ -3,11 +3,11 @@ import { operatorPayload } from './validate-message.ts'
 import { throwAsReply } from '../../framework/dispatch/actor-home.ts'
 import { actorUnknown, receiverAt } from '../../framework/dispatch/actor-lookup.ts'
 import { duration, message, optionOr, path, payload } from '../../framework/parameters.ts'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { senderOptions } from './sender.ts'
 import type { SentBy } from './sender.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface AskInput {

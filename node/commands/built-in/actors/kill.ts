@@ -4,7 +4,7 @@ import { refusePassivated } from '../../framework/dispatch/stored-entity.ts'
 import { actAndAwaitEvent } from '../../admin/probes/event-subscription.ts'
 import { flag, path } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { SentBy } from './sender.ts'
 import type { Command } from '../../framework/define.ts'
 

@@ -1,6 +1,6 @@
 // Lets an operator name an entity by its plain key, as in `state cart/josé`.
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { isPath } from '../../../../runtime/path.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { isPath } from '../../../../runtime/contracts/path.ts'
 import type { CommandNode } from '../../framework/context.ts'
 
 /** Encodes the key in a built-in command's `actor`. Call it before authorizing, so that policies see the real path. */

@@ -1,6 +1,6 @@
 // Replaces an app's name for an actor with its path before a command is authorized, so that the policy, the audit
 // event and the command all see the same actor.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isUnknown } from '../../framework/dispatch/actor-home.ts'
 import { execute } from '../../framework/dispatch/execute.ts'
 import { pathsFromApps } from '../../framework/dispatch/other-names.ts'

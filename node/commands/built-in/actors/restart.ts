@@ -1,5 +1,5 @@
 // restart: restarts an actor.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { actorAt } from '../../framework/dispatch/actor-lookup.ts'
 import { refusePassivated } from '../../framework/dispatch/stored-entity.ts'
 import { actAndAwaitEvent } from '../../admin/probes/event-subscription.ts'
@@ -7,8 +7,8 @@ import { duration, optionOr, path } from '../../framework/parameters.ts'
 import { durationText } from '../../framework/usage.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { restoreListedChild } from '../../../../supervisors/define-supervisor.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
+import type { ActorStatus } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { Command } from '../../framework/define.ts'
 import type { ThreadContext } from '../../framework/context.ts'
 

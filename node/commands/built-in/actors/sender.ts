@@ -1,6 +1,6 @@
 // Names the operator of `ask`, `tell` and `kill`, so that an actor's history and events show who has acted on it.
 import { system } from '../../framework/access.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { Caller } from '../../framework/access.ts'
 
 /** This is no parameter: the node that has authenticated the caller adds it to the validated input. */

@@ -1,11 +1,11 @@
 // stop: stops an actor gracefully and permanently.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { actorAt } from '../../framework/dispatch/actor-lookup.ts'
 import { duration, optionOr, path } from '../../framework/parameters.ts'
 import { durationText } from '../../framework/usage.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../../runtime/protocol/exit.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface StopInput {

@@ -2,7 +2,7 @@
 import { actorAt } from '../../framework/dispatch/actor-lookup.ts'
 import { path } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface SuspendInput {

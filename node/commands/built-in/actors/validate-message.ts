@@ -1,8 +1,8 @@
 // Validates an external payload against the schema declared for its message.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { checkNotInternal, validatePayload } from '../../../../runtime/messaging/validation.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ExternalMessage } from '../../../../runtime/messaging/validation.ts'

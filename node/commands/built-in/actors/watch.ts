@@ -1,13 +1,13 @@
 // watch: waits for an actor to terminate.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { info } from './inspect/info.ts'
 import { execute } from '../../framework/dispatch/execute.ts'
 import { duration, optionOr, path } from '../../framework/parameters.ts'
 import { durationText } from '../../framework/usage.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../../runtime/protocol/exit.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface WatchInput {

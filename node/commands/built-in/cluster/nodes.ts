@@ -1,7 +1,7 @@
 // nodes: lists cluster members and their connectivity from this node.
 import { requireCluster } from '../../framework/require-cluster.ts'
-import { expired } from '../../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { expired } from '../../../../runtime/time/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { nodeStats, parseNodeStats, nodeStatsName } from '../../admin/probes/node-stats.ts'
 import { runOnMember } from '../../framework/dispatch/command-client.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'

@@ -1,5 +1,5 @@
 // cluster: reports the council, lease and replicated state as seen by this node.
-import { newestFormatLevel } from '../../../../runtime/format-level.ts'
+import { newestFormatLevel } from '../../../../runtime/contracts/format-level.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
 import { rejectionCounts } from '../../../cluster/rejection-counts.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'

@@ -2,7 +2,7 @@
 import { acrossNodes } from '../../framework/parameters.ts'
 import { sumsOf } from '../../../hosting/threads/message-counters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { Audit } from '../../../../runtime/diagnostics/accounting.ts'
+import type { Audit } from '../../../../runtime/cell/diagnostics/accounting.ts'
 import type { NodeAudit } from '../../../hosting/threads/message-counters.ts'
 import type { NodeResult } from '../../framework/dispatch/location.ts'
 import type { Command } from '../../framework/define.ts'

@@ -1,5 +1,5 @@
 // dead: lists and replays dead letters.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { actorUnknown, isUnder } from '../../framework/dispatch/actor-lookup.ts'
 import { mayExist } from '../../framework/context.ts'
 import { argumentInvalid } from '../../framework/input.ts'

@@ -1,5 +1,5 @@
 // dead discard: deletes stored dead letters.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { acrossNodes, option, optional, path, text } from '../../framework/parameters.ts'
 import { actOnAllStored, actOnStored, addressOf } from './stored.ts'

@@ -1,9 +1,9 @@
 // Decides whether an operator may send a dead letter again.
-import { Cell } from '../../../../runtime/cell.ts'
-import { unwrapped } from '../../../../runtime/messaging/call-message.ts'
-import type { CallMessage } from '../../../../runtime/messaging/call-message.ts'
+import { Cell } from '../../../../runtime/cell/cell.ts'
+import { unwrapped } from '../../../../runtime/protocol/call-message.ts'
+import type { CallMessage } from '../../../../runtime/protocol/call-message.ts'
 import type { DeadLetter } from '../../../../runtime/messaging/dead-letters.ts'
-import type { Envelope } from '../../../../runtime/messaging/envelope.ts'
+import type { Envelope } from '../../../../runtime/protocol/envelope.ts'
 import type { ThreadContext } from '../../framework/context.ts'
 
 /** A replay is a plain tell, which nothing deduplicates. So it must be the only way in which the message takes effect. */

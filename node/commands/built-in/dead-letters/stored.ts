@@ -1,9 +1,9 @@
 // Lists, replays and discards the dead letters in a node's journal. Listing activates nothing.
 import { isLetterKey, letterPages, readLetter } from '../../../../runtime/durable/reliable/stored-letters.ts'
-import { letterName } from '../../../../runtime/durable/system-messages.ts'
-import { unwrapped } from '../../../../runtime/messaging/call-message.ts'
+import { letterName } from '../../../../runtime/protocol/system-messages.ts'
+import { unwrapped } from '../../../../runtime/protocol/call-message.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import { isPath } from '../../../../runtime/path.ts'
+import { isPath } from '../../../../runtime/contracts/path.ts'
 import { isUnder } from '../../framework/dispatch/actor-lookup.ts'
 import type { LetterRequest } from '../../../../runtime/durable/reliable/letter-replay.ts'
 import type { LetterAddress } from '../../../../runtime/durable/reliable/stored-letters.ts'

@@ -1,6 +1,6 @@
 // load: loads a file of definitions.
 import { file } from '../../framework/parameters.ts'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { Command } from '../../framework/define.ts'
 

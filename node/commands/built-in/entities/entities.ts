@@ -1,7 +1,7 @@
 // entities: lists entity types with their activation statistics.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { sumCounts } from '../../../hosting/threads/message-counters.ts'
-import { withTimeout } from '../../../../runtime/scheduling/timeout.ts'
+import { withTimeout } from '../../../../runtime/time/timeout.ts'
 import { activationStats } from '../../../hosting/entities/entity-view.ts'
 import { acrossNodes } from '../../framework/parameters.ts'
 import { locatedAt } from '../../framework/dispatch/location.ts'

@@ -1,12 +1,12 @@
 // export: writes the current states of a type's entities as JSON Lines.
 import { removedFields, shapeOf } from '../../../../runtime/durable/state/state-fields.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isRef } from '../../../../runtime/messaging/ref.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { option, text } from '../../framework/parameters.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Command } from '../../framework/define.ts'
 import type { EntityChange } from '../../../features/changes/entity-changes.ts'
 

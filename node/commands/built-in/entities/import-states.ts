@@ -1,6 +1,6 @@
 // import: creates entities from the lines that `export` writes.
-import { importName } from '../../../../runtime/durable/system-messages.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { importName } from '../../../../runtime/protocol/system-messages.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
@@ -9,7 +9,7 @@ import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.
 import { defineCommand } from '../../framework/define.ts'
 import { file, flag, text } from '../../framework/parameters.ts'
 import { journalAccess } from '../journal/journal-access.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ImportOutcome } from '../../../../runtime/durable/state/import-state.ts'
 import type { MainContext } from '../../framework/context.ts'
 import type { Command } from '../../framework/define.ts'

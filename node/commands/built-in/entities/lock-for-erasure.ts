@@ -1,5 +1,5 @@
 // Keeps an erasure from removing a decision for which the other entities of a transaction are still waiting.
-import { lockName, stepName, transactionMsMax } from '../../../../runtime/durable/transaction/protocol.ts'
+import { lockName, stepName, transactionMsMax } from '../../../../runtime/protocol/transaction-messages.ts'
 import { askStep } from '../../../../runtime/durable/transaction/send-step.ts'
 import { storedDecisions } from '../../../../runtime/durable/transaction/stored-decisions.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
@@ -9,7 +9,7 @@ import { ChangeMonitor } from '../../../features/live-views/change-monitor.ts'
 import { durabilityOf } from '../../../features/live-views/live-node.ts'
 import { RecordClient } from '../../../features/live-views/record-client.ts'
 import { erasingHolder } from '../../../../runtime/protocol/room-messages.ts'
-import type { Decision } from '../../../../runtime/durable/transaction/protocol.ts'
+import type { Decision } from '../../../../runtime/protocol/transaction-messages.ts'
 import type { LiveNode } from '../../../features/live-views/live-node.ts'
 
 /**

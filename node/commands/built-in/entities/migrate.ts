@@ -1,6 +1,6 @@
 // migrate: stores the state of each of a type's entities in the shape of the loaded release.
-import { convertName } from '../../../../runtime/durable/system-messages.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { convertName } from '../../../../runtime/protocol/system-messages.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { defineCommand } from '../../framework/define.ts'

@@ -1,6 +1,6 @@
 // sql: runs one SELECT over the stored entities, or lists the tables.
 import { isRef } from '../../../../runtime/messaging/ref.ts'
-import { columnsOf, tablesOf } from '../../../../runtime/sql-tables.ts'
+import { columnsOf, tablesOf } from '../../../../runtime/definitions/sql-tables.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { optional, text } from '../../framework/parameters.ts'

@@ -1,5 +1,5 @@
 // Finds the stored entities of a type on all nodes. It needs no definition, since a retired type may have none.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { entityKeyOf, headPage } from '../../../journal/walk.ts'
 import { familyNames } from '../../../platform/modules/families.ts'
 import { reportingMembers } from '../../../cluster/commit-feed/committed-records.ts'

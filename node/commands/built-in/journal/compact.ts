@@ -1,5 +1,5 @@
 // journal compact: removes obsolete records.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { journalAccess } from './journal-access.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { JournalAdminContext } from '../../../journal/maintenance/admin-context.ts'

@@ -1,10 +1,10 @@
 // events: streams persisted events in journal order.
 import { count, flag, option, repeated, text } from '../../framework/parameters.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { defineCommand } from '../../framework/define.ts'
 import type { EventStream } from '../../../features/projections/event-stream.ts'
 import type { ThreadContext } from '../../framework/context.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Command } from '../../framework/define.ts'
 
 export interface EventsInput {

@@ -1,7 +1,7 @@
 // Gives journal commands access to a running node's journal.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import type { Ref } from '../../../../runtime/actor.ts'
+import type { Ref } from '../../../../runtime/definitions/actor.ts'
 import type { JournalAdminContext } from '../../../journal/maintenance/admin-context.ts'
 import type { ThreadContext } from '../../framework/context.ts'
 

@@ -1,6 +1,6 @@
 // The subcommands of `troupe journal`, for a journal whose node is stopped.
 import { resolve } from 'node:path'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { exportJournal } from '../../../journal/import-export/journal-export.ts'
 import { exportHead, importJournal } from '../../../journal/import-export/journal-import.ts'
 import { whileMarked } from '../../../journal/import-export/unfinished-import.ts'

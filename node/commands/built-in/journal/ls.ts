@@ -1,7 +1,7 @@
 // journal ls: lists the actors that have records.
 import { isKeyStream } from '../../../../runtime/durable/keys/key-archive.ts'
 import { actorGlob } from '../../../journal/actor-glob.ts'
-import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
+import { cancelledFault } from '../../../../runtime/time/timeout.ts'
 import { journalAccess } from './journal-access.ts'
 import { dateText } from '../../framework/date-text.ts'
 import { count, option, optional, optionOr, path, text } from '../../framework/parameters.ts'

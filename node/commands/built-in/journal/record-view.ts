@@ -1,5 +1,5 @@
 // Serializable view of a commit's entries, in the order they are applied.
-import { plain } from '../../../platform/plain.ts'
+import { plain } from '../../../platform/json/plain.ts'
 import { dateText } from '../../framework/date-text.ts'
 import type {
   Commit,
@@ -7,7 +7,7 @@ import type {
   ReliableMessage,
   TimerChange,
 } from '../../../../runtime/contracts/commit.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 
 /** One part; payloads are left out where there are none. */
 export type RecordEntry =

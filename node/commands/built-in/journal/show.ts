@@ -1,5 +1,5 @@
 // journal show: decodes one actor's records.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { journalAccess } from './journal-access.ts'
 import { dateText } from '../../framework/date-text.ts'

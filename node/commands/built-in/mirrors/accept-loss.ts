@@ -1,7 +1,7 @@
 // accept-loss: gives up the records that only an absent or wiped node has.
 import { flag, nodeName } from '../../framework/parameters.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
-import { missingHolders, shardIn } from '../../../../runtime/cluster/state/replica-set.ts'
+import { missingHolders, shardIn } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { listedActorsMax } from '../../../cluster/mirrors/mirrors.ts'

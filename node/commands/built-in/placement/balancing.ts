@@ -1,9 +1,9 @@
 // Measures root load and inter-thread traffic, then plans and executes moves between threads.
-import { Fault } from '../../../../runtime/fault.ts'
-import { imbalance, planMoves } from '../../../hosting/threads/placement/rebalance.ts'
-import { callerIn, ratesOf, trafficRatesOf } from '../../../hosting/threads/placement/root-rates.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { imbalance, planMoves } from '../../../hosting/thread-placement/rebalance.ts'
+import { callerIn, ratesOf, trafficRatesOf } from '../../../hosting/thread-placement/root-rates.ts'
 import { gatherMsMax, servingThreads } from '../../framework/dispatch/gather.ts'
-import { unlessAborted, withTimeout, within } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted, withTimeout, within } from '../../../../runtime/time/timeout.ts'
 import { noThreads } from './move.ts'
 import type { MoveOutcome } from './node-moves.ts'
 import type { CommandNode } from '../../framework/context.ts'
@@ -11,10 +11,10 @@ import type {
   BalanceFacts,
   BalanceRoot,
   BalanceThread,
-} from '../../../hosting/threads/placement/load-model.ts'
-import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
-import type { ThreadLoadSample } from '../../../hosting/threads/placement/root-rates.ts'
-import type { Goal, PlannedMove } from '../../../hosting/threads/placement/rebalance.ts'
+} from '../../../hosting/thread-placement/load-model.ts'
+import type { ThreadCoordinator } from '../../../hosting/thread-coordinator.ts'
+import type { ThreadLoadSample } from '../../../hosting/thread-placement/root-rates.ts'
+import type { Goal, PlannedMove } from '../../../hosting/thread-placement/rebalance.ts'
 
 export interface BalanceInput {
   readonly over: number

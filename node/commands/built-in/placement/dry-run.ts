@@ -1,10 +1,10 @@
 // Dry run of planned moves between nodes.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { movesAtOnceDefault } from '../../../cluster/moves/moves.ts'
 import { onlyPlanned } from './node-moves.ts'
 import { mapConcurrent } from '../../../cluster/moves/map-concurrent.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import type { NodeMove } from '../../../../runtime/cluster/placement/spread-plan.ts'
 import type { NodeMoveResult } from './node-moves.ts'
 import type { CommandContext } from '../../framework/context.ts'

@@ -1,5 +1,5 @@
 // The result of `move`.
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 
 /** A planned or completed move. */
 export interface Moved {

@@ -1,10 +1,10 @@
 // The node-to-node case of `move`.
 import { requireCluster } from '../../framework/require-cluster.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { requireMember } from '../../framework/require-member.ts'
 import { moveEntity } from './move-entity.ts'
 import { notMoved } from './move-result.ts'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import type { Moved } from './move-result.ts'
 import type { CommandNode, CommandContext } from '../../framework/context.ts'
 

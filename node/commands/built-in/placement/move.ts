@@ -1,10 +1,10 @@
 // move: moves an actor and all below it to another thread or node.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { preflightProbe } from '../../admin/probes/preflight.ts'
 import { askThread } from '../../framework/dispatch/gather.ts'
 import { duration, flag, nodeName, optionOr, path } from '../../framework/parameters.ts'
 import { moveToNode } from './move-to-node.ts'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import { isUnknown } from '../../framework/dispatch/actor-home.ts'
 import type { CommandNode } from '../../framework/context.ts'

@@ -1,5 +1,5 @@
 // Console output for `move`, with a confirmation for disruptive moves.
-import { threadText } from '../../../hosting/threads/placement/place.ts'
+import { threadText } from '../../../hosting/thread-placement/place.ts'
 import { sizeText, timeText } from '../../framework/format/units.ts'
 import type { Moved } from './move-result.ts'
 import type { move as command } from './move.ts'

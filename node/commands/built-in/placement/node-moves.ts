@@ -1,6 +1,6 @@
 // Executes planned moves between nodes concurrently.
 import type { Cluster } from '../../../cluster/cluster.ts'
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import type { NodeMove } from '../../../../runtime/cluster/placement/spread-plan.ts'
 import type { CommandContext } from '../../framework/context.ts'
 

@@ -1,9 +1,9 @@
 // projections: lists the node's projections, or shows the state of one.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { optional, text } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Projection, ProjectionStatus } from '../../../features/projections/projection.ts'
 import type { Command } from '../../framework/define.ts'
 

@@ -1,6 +1,6 @@
 // The `troupe store` commands: migrate, rotate-secret, token and revoke.
-import { Fault } from '../../../../runtime/fault.ts'
-import { oldestFormatLevel, requireFormatLevel } from '../../../../runtime/format-level.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { oldestFormatLevel, requireFormatLevel } from '../../../../runtime/contracts/format-level.ts'
 import {
   choice,
   duration,

@@ -1,10 +1,10 @@
 // stuck ls, stuck retry and stuck discard: the stored work that waits for a fix of the app, on all nodes.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { acrossNodes, count, option, optional, optionOr, path, text } from '../../framework/parameters.ts'
 import { actOnItems, describeItem, matchingItems } from '../../admin/repair/stuck-items.ts'
 import { listWaitingRuns } from '../../admin/repair/waiting-runs.ts'
-import { mayRetry } from '../../../../runtime/messaging/outage.ts'
+import { mayRetry } from '../../../../runtime/protocol/outage.ts'
 import { endHung, matchingHung } from '../../admin/repair/hung-items.ts'
 import type { HungLine } from '../../admin/repair/hung-items.ts'
 import type { Command } from '../../framework/define.ts'

@@ -1,7 +1,7 @@
 // workflow show, and the commands that act on one run or on all that match a filter.
 import { defineCommand } from '../../framework/define.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import {
   countRuns,
   filterParameters,
@@ -13,13 +13,13 @@ import {
 import { count, flag, json, option, optional, path, text } from '../../framework/parameters.ts'
 import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'
-import { plain } from '../../../platform/plain.ts'
+import { plain } from '../../../platform/json/plain.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import { runDetails, runFields } from '../../../features/workflows/summary.ts'
 import { idempotencyKeyOf } from '../../../features/workflows/steps/step-request.ts'
 import { mayRepeatUncertain, undecidedStep } from '../../../features/workflows/stuck-run.ts'
-import type { FaultRecord } from '../../../../runtime/fault.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import { workflowEnded, workflowUnknown } from '../../../features/workflows/faults.ts'
 import { Unindexed } from '../entities/unindexed.ts'
 import type { WithUnindexed } from '../entities/unindexed.ts'

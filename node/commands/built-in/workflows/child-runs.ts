@@ -1,5 +1,5 @@
 // Finds the runs that a run has started with `flow.child`, and theirs, from their stored histories.
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { ChangeMonitor } from '../../../features/live-views/change-monitor.ts'
 import { RecordClient } from '../../../features/live-views/record-client.ts'
 import { StateReplica } from '../../../features/live-views/state-replica.ts'

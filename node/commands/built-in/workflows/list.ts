@@ -1,7 +1,7 @@
 // workflow ls, workflow counts and schedule ls: read the indexes of workflows and cron jobs.
 import { count, option, optionOr, text } from '../../framework/parameters.ts'
 import { defineCommand } from '../../framework/define.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import {
   countRuns,
   entityTypes,
@@ -11,7 +11,7 @@ import {
   whereOf,
   workflowTypes,
 } from './run-filter.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isCron } from '../../../features/patterns/cron.ts'
 import { cursorAfter, queryRowsMax, sortKey } from '../../../features/queries/index.ts'
 import { Unindexed } from '../entities/unindexed.ts'

@@ -1,15 +1,15 @@
 // Resolves the thread or node that hosts an actor.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { actorUnknown } from './actor-lookup.ts'
 import { gather } from './gather.ts'
 import { paths } from './paths.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { expired, unlessAborted, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, unlessAborted, within } from '../../../../runtime/time/timeout.ts'
 import { deadLetterFault } from '../../../../runtime/messaging/router.ts'
 import type { DeadReason } from '../../../../runtime/messaging/dead-letters.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../../transports/link/record.ts'
-import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../../hosting/thread-coordinator.ts'
 import type { ThreadLocation } from './location.ts'
 
 /** Maximum suggestion candidates per thread. */

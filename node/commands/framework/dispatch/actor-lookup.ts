@@ -1,11 +1,11 @@
 // Looks up actors in this thread by path, and suggests a similar path on failure.
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../../runtime/faults/suggest-name.ts'
 import { deadLetterFault } from '../../../../runtime/messaging/router.ts'
-import { detached } from '../../../../runtime/cell-flags.ts'
-import { descendants } from '../../../../runtime/lookup.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import { detached } from '../../../../runtime/cell/cell-flags.ts'
+import { descendants } from '../../../../runtime/cell/lookup.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { ThreadContext } from '../context.ts'
 
 /** Maximum candidates for a suggestion. */

@@ -1,6 +1,6 @@
 // Ends a command's wait for a worker whose event loop is blocked, and names the actor that blocks it.
-import { Fault } from '../../../../runtime/fault.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import type { Culprit, Thread } from '../../../../runtime/contracts/threads.ts'
 import type { CommandNode } from '../context.ts'
 import type { ThreadLocation } from './location.ts'

@@ -1,7 +1,7 @@
 // Client that runs an admin command in another thread or node.
-import { expired, unlessAborted, within } from '../../../../runtime/scheduling/timeout.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
-import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
+import { expired, unlessAborted, within } from '../../../../runtime/time/timeout.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
+import type { ThreadCoordinator } from '../../../hosting/thread-coordinator.ts'
 import type { RecordBatch, CommandRequest } from '../../../hosting/thread-rpc/command-protocol.ts'
 import type { CommandNode } from '../context.ts'
 

@@ -1,6 +1,6 @@
 // Runs a command on its target nodes and merges the results.
-import { expired } from '../../../../runtime/scheduling/timeout.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { expired } from '../../../../runtime/time/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { targetNodes, nodeTimedOut } from './fan-out.ts'
 import { executeOnNode } from './execute-on-node.ts'
 import { runOnMember } from './command-client.ts'

@@ -1,6 +1,6 @@
 // Selects the cluster nodes that a command runs on.
 import { requireCluster } from '../require-cluster.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { requireMember } from '../require-member.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 import type { CommandNode } from '../context.ts'

@@ -1,9 +1,9 @@
 // Scatter-gather over all threads of a node, with a timeout.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { runRemote } from './command-client.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import type { CommandNode, ThreadContext, CommandContext } from '../context.ts'
-import type { ThreadCoordinator } from '../../../hosting/threads/thread-coordinator.ts'
+import type { ThreadCoordinator } from '../../../hosting/thread-coordinator.ts'
 import type { ThreadResult, ThreadLocation } from './location.ts'
 import type { Command } from '../define.ts'
 

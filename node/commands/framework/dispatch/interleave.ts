@@ -1,7 +1,7 @@
 // Merges streams by timestamp within a short reordering window.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { Feed } from './feed.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 

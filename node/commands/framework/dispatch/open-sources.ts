@@ -1,5 +1,5 @@
 // Opens a command's stream in every thread or on several nodes, including those that start or join later.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { openRemote } from './command-client.ts'
 import { servingThreads } from './gather.ts'
 import { locatedAt } from './location.ts'
@@ -7,7 +7,7 @@ import type { CommandNode, ThreadContext } from '../context.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 import type { ThreadLocation } from './location.ts'
 import type { TargetNodes } from './fan-out.ts'
-import type { FaultCode } from '../../../../runtime/fault.ts'
+import type { FaultCode } from '../../../../runtime/faults/fault.ts'
 
 /** A streaming command or probe that can run in any thread. */
 export interface StreamQuery<I, R> {

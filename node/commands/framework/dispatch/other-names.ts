@@ -1,6 +1,6 @@
 // Lets a command take an app's own name for an actor, such as that of a node or an avatar.
-import { Fault } from '../../../../runtime/fault.ts'
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import { isUnknown } from './actor-home.ts'
 import type { CommandNode } from '../context.ts'
 

@@ -1,5 +1,5 @@
 // Probe for the actor paths in one thread that start with a prefix.
-import type { Cell } from '../../../../runtime/cell.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { ThreadContext } from '../context.ts'
 import type { Probe } from './probe.ts'
 

@@ -1,5 +1,5 @@
 // Zips one record per source into a single record, paced by the main thread's stream.
-import { expired, within } from '../../../../runtime/scheduling/timeout.ts'
+import { expired, within } from '../../../../runtime/time/timeout.ts'
 import type { Source, SourceBatch, Sources } from './source.ts'
 import type { ThreadResult, ThreadLocation } from './location.ts'
 

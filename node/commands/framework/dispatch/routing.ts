@@ -1,6 +1,6 @@
 // Routing decisions: which threads run a command for a given input.
 import type { StoredEntity } from './stored-entity.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { CommandNode } from '../context.ts'
 import type { Sources } from './source.ts'
 import type { ThreadResult } from './location.ts'

@@ -1,8 +1,8 @@
 // Reads an entity from its records, for commands whose actor is not in memory. Nothing here activates it.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { entityKeyOf } from '../../../journal/walk.ts'
 import { ownerOf } from '../../../cluster/commit-feed/committed-records.ts'
-import type { ActorStatus, ActorView } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus, ActorView } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { CommittedState, LiveEntity } from '../../../features/live-views/state-replica.ts'
 import type { CommandNode } from '../context.ts'
 

@@ -1,6 +1,6 @@
 // Table columns and status notes for actors.
 import { timeText } from './units.ts'
-import type { ActorView } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorView } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { Located, Placed } from '../dispatch/location.ts'
 import type { Column } from './columns.ts'
 import type { Style } from './style.ts'

@@ -1,8 +1,8 @@
 // Serializable view of a dead letter.
 import { wallText } from '../timestamps.ts'
-import { unwrapped } from '../../../../runtime/messaging/call-message.ts'
+import { unwrapped } from '../../../../runtime/protocol/call-message.ts'
 import type { DeadLetter } from '../../../../runtime/messaging/dead-letters.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Located, ThreadLocation } from '../dispatch/location.ts'
 import type { ThreadContext } from '../context.ts'
 

@@ -1,8 +1,8 @@
 // Formats the result of a command that has no `render` of its own.
-import { isRecord } from '../../../../runtime/predicates.ts'
+import { isRecord } from '../../../../runtime/base/predicates.ts'
 import { tableLines } from './columns.ts'
 import { pairLines } from './pairs.ts'
-import { toJson } from '../../../platform/to-json.ts'
+import { toJson } from '../../../platform/json/to-json.ts'
 import type { Style } from './style.ts'
 
 type Row = Record<string, unknown>

@@ -1,5 +1,5 @@
 // The versioned JSON line format of `--json`.
-import type { Fault, FaultRecord } from '../../../../runtime/fault.ts'
+import type { Fault, FaultRecord } from '../../../../runtime/faults/fault.ts'
 
 /** Bump when a field changes or is removed; added fields are compatible. */
 export const envelopeSchema = 'troupe.console/v1'

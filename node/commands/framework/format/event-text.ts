@@ -1,6 +1,6 @@
 // Formats a lifecycle event as one line.
 import { dayTime } from './units.ts'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
 import type { EventView } from './event-view.ts'
 import type { Style, Tint } from './style.ts'
 

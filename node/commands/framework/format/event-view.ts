@@ -1,8 +1,8 @@
 // Serializable view of a lifecycle event.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { wallText } from '../timestamps.ts'
-import type { EventKind, LifecycleEvent } from '../../../../runtime/diagnostics/event-log.ts'
-import type { Plain } from '../../../platform/plain.ts'
+import type { EventKind, LifecycleEvent } from '../../../../runtime/cell/diagnostics/event-log.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Placed } from '../dispatch/location.ts'
 import type { ThreadContext } from '../context.ts'
 

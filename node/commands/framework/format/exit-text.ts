@@ -1,5 +1,5 @@
 // Formats an actor's exit.
-import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../../runtime/protocol/exit.ts'
 import type { Style } from './style.ts'
 
 /** `✔ stopped`, `✖ failed: handler-failed: …`. */

@@ -1,5 +1,5 @@
 // Formats a fault and its hint.
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { Style } from './style.ts'
 
 /** Characters of a message. */

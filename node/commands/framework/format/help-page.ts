@@ -1,5 +1,5 @@
 // Generates help pages and the command reference from signatures.
-import { toJson } from '../../../platform/to-json.ts'
+import { toJson } from '../../../platform/json/to-json.ts'
 import { durationText, optionOf, shownParametersOf, summaryOf, usageOf } from '../usage.ts'
 import type { AnyParameter } from '../parameters.ts'
 import type { AnySignature } from '../signature.ts'

@@ -1,7 +1,7 @@
 // Output styling: colour, width and character set.
 import { styleText } from 'node:util'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus } from '../../../../runtime/cell/diagnostics/inspect.ts'
 
 /** Semantic colours. Colour is never the only indicator. */
 export type Tint = 'good' | 'bad' | 'warning' | 'active' | 'strong' | 'faint'

@@ -1,6 +1,6 @@
 // Formats uncaught errors from actor code.
 import { thrownText } from '../../../../runtime/faults/thrown.ts'
-import { stackHead } from '../../../../runtime/diagnostics/stack-head.ts'
+import { stackHead } from '../../../../runtime/faults/stack-head.ts'
 import type { Style } from './style.ts'
 
 /** Stack frames shown. */

@@ -1,5 +1,5 @@
 // Formats plain data as JSON5 that can be pasted back as a payload.
-import type { Plain } from '../../../platform/plain.ts'
+import type { Plain } from '../../../platform/json/plain.ts'
 import type { Style } from './style.ts'
 
 /** Characters that a container may take to stay in one line. */

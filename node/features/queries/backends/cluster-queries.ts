@@ -1,5 +1,5 @@
 // Answers the queries of a node in a cluster: from its cached results after a check, and otherwise from a `ClusterSource`.
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { ClusterCache } from '../cache/cluster-cache.ts'
 import { copyResult, queryText, resultKey } from '../plan/query-text.ts'
 import { SharedReads } from './shared-reads.ts'

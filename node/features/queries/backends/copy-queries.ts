@@ -1,7 +1,7 @@
 // In an embedded cluster: answers a query from this node's own copy if that holds all involved shards.
 //
 // Any other query, and any read that cannot be confirmed, goes to `ClusterQueries`.
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { queryValuesMax } from '../plan/query-plan.ts'
 import { ClusterQueries } from './cluster-queries.ts'
 import { ownerSource } from './owner-source.ts'

@@ -2,7 +2,7 @@
 import { readCommitted } from '../../../cluster/commit-feed/committed-records.ts'
 import { typeOf } from '../indexes/entity-write.ts'
 import { isConclusive } from '../indexes/match-checks.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { RecordPage } from '../../../cluster/commit-feed/committed-records.ts'
 import type { MirroredJournal } from '../../../cluster/mirrors/mirrored-journal.ts'
 import type { LocalQueries } from './local-queries.ts'

@@ -1,7 +1,7 @@
 // How a node answers queries: alone, from the owners of an embedded cluster, or from a shared store.
 import type { Query, QueryResult } from '../../../../runtime/contracts/query.ts'
-import type { Host } from '../../../../runtime/cell.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ChangeFollower, FollowedTypes } from '../cache/change-follower.ts'
 import type { RecordDecoder } from '../indexes/record-writes.ts'
 import type { Matches } from '../indexes/index-reader.ts'

@@ -1,8 +1,8 @@
 // Answers the two queries that join a page with other entities from rows in memory, without planning them:
 // `{ keys }`, and `{ where: { FIELD: { in } }, groupBy: FIELD }` with strings. Anything unusual is left to the planner.
-import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { isPlainObject } from '../../../../runtime/predicates.ts'
+import { copyData } from '../../../../runtime/base/copy-data.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { isPlainObject } from '../../../../runtime/base/predicates.ts'
 import { queryBytesMax } from '../indexes/index-reader.ts'
 import { queryValuesMax } from '../plan/query-plan.ts'
 import type { IndexFields, QueryResult } from '../../../../runtime/contracts/query.ts'

@@ -2,14 +2,14 @@
 //
 // A user that knows a row before and after a write calls `changed`. One that knows only the new row calls
 // `dropDependents` and `dropMatching`.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { MatchedRow, MatcherSet, PlanMatcher } from '../plan/plan-matcher.ts'
 import { itemKeys, sortKey } from '../plan/sort-key.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { writeEffect } from '../plan/write-effect.ts'
 import type { IndexFields, QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { QueryPlan } from '../plan/query-plan.ts'
-import type { CachePool } from '../../../platform/cache-pool.ts'
+import type { CachePool } from '../../../platform/memory/cache-pool.ts'
 
 /** Estimated bytes of the cached query results of one entity type. The oldest go first. */
 export const cachedResultBytesMax = 8_388_608

@@ -1,6 +1,6 @@
 // Makes the index rows of all types one of the node's caches.
-import type { CachePool } from '../../../platform/cache-pool.ts'
-import type { BudgetedCache } from '../../../platform/memory-budget.ts'
+import type { CachePool } from '../../../platform/memory/cache-pool.ts'
+import type { BudgetedCache } from '../../../platform/memory/memory-budget.ts'
 import type { RowMemory } from './row-memory.ts'
 
 export class RowBudget implements BudgetedCache {

@@ -1,5 +1,5 @@
 // The memory of a `RowCache`: at most one row for each entity, and the rows grouped by their values in some fields.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { ownValue } from '../plan/plan-matcher.ts'
 import { orderedCharactersMax } from '../plan/sort-key.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'

@@ -1,5 +1,5 @@
 // Keeps results for the queries that accept stale ones. They are dropped when they get old, or when the table changes.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { ResultCache } from './result-cache.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { EntityIndex } from '../indexes/entity-index.ts'

@@ -1,7 +1,7 @@
 // Sends the index row of each commit to the shard's other mirrors, which would otherwise replay the entity.
 //
 // Rows travel with the answer to a mirror's next check, or else in a batch. A lost row only costs that replay.
-import { inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
+import { inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { typeOf } from '../indexes/entity-write.ts'
 import { decodedRecordBytes } from '../indexes/record-writes.ts'

@@ -1,5 +1,5 @@
 // On an owner: tells a mirror which types it may read from its own copy, and which records are not committed yet.
-import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { groupOf } from '../../../../runtime/cluster/placement/shard-of.ts'

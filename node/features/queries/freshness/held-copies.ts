@@ -9,12 +9,12 @@
 // A read lease stands in for the first. A read then needs a check only for records that the last one has not confirmed.
 //
 // One instance belongs to one shard layout. docs/internals/queries.md explains the protocol.
-import { pause } from '../../../../runtime/scheduling/pause.ts'
-import { within } from '../../../../runtime/scheduling/timeout.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
+import { within } from '../../../../runtime/time/timeout.ts'
 import { ShardSet } from '../plan/shard-set.ts'
 import { MirroredOwner } from './mirrored-owner.ts'
 import { OwnRecords } from './own-records.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import type { CommitReads, StreamScope } from '../../../cluster/mirrors/commit-status/commit-reads.ts'

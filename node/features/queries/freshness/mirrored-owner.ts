@@ -1,7 +1,7 @@
 // What a mirror has learned from its checks of one owner: its grant, its lease, and which records of its copy may be uncommitted.
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
 import { readLeaseMs } from '../../../cluster/mirrors/in-sync/read-leases.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { CopyAnswer, CopyGrant, CopyRequest, RecordName } from './copy-grants.ts'

@@ -3,7 +3,7 @@
 // A shard leaves a settled owner only after that owner has applied the start of a handoff, or after its lease has ended.
 // An owner that holds its lease can therefore vouch for its settled shards without reading the council.
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { holdersOf, inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf, inSyncMembers, shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { ShardSet } from '../plan/shard-set.ts'
 import type { ShardGroups } from '../../../../runtime/cluster/placement/shard-of.ts'

@@ -1,5 +1,5 @@
 // Lets all waiting reads share one check.
-import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
+import { coalesce } from '../../../../runtime/base/coalesce.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 
 export class SharedCheck {

@@ -1,7 +1,7 @@
 // Before a planned handoff in an embedded cluster, the owner asks whether the new owner's indexes have the shards.
 import { groupOf, shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { holdersOf, shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
-import { within } from '../../../../runtime/scheduling/timeout.ts'
+import { holdersOf, shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { within } from '../../../../runtime/time/timeout.ts'
 import { definePeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 import type { Shard } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'

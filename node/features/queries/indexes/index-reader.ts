@@ -1,9 +1,9 @@
 // Answers queries from one index, once it has the writes that they must see.
 import { isCaughtUp } from './entity-index.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { missingKey, typeOfKey } from '../plan/sort-key.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from '../plan/query-plan.ts'
 import { MatchFinder } from './find-matches.ts'

@@ -2,7 +2,7 @@
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { comparedFields, indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
 import { withoutFormatting } from '../../changes/code-text.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 
 /** Changes when the layout of the tables or of sort keys does, which rebuilds every index. */
 const format = 3

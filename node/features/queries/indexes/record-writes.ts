@@ -1,11 +1,11 @@
 // Derives index fields from the records that a check finds, so that other nodes need not wait for the index's rows.
 import { indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
 import { commitOf, Replay } from '../../../../runtime/durable/state/replay.ts'
-import { decodeKey } from '../../../../runtime/entity-key.ts'
+import { decodeKey } from '../../../../runtime/contracts/entity-key.ts'
 import { changesPerCheck, typeOf } from './entity-write.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { JournalRecord } from '../../../../runtime/contracts/journal.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { CheckResult, EntityWrite } from './entity-write.ts'
 
 /** A larger record costs more to send and decode than its row costs to look up. */

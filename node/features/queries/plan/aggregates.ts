@@ -1,6 +1,6 @@
 // Computes the groups and sums of a query from the tallies of all nodes.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { queryInvalid, queryRowsMax } from './query-plan.ts'
 import { queryTalliesMax } from './query-sql.ts'
 import { missingKey, orderedCharactersMax, valueOfKey } from './sort-key.ts'

@@ -1,5 +1,5 @@
 // The rows of `query_items`: the members of an entity's lists, its words, and the members again for each compound order.
-import { toBase64 } from '../../../../runtime/bytes/text-encodings.ts'
+import { toBase64 } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
 import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
 import { itemKeys, sortKey } from './sort-key.ts'

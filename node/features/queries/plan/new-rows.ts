@@ -1,6 +1,6 @@
 // Computes a page, a count or groups in memory: from all matches, or from a cached result and a new entity.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { meetsConditions, ownValue, placeOf } from './plan-matcher.ts'
 import { comparePlaces, isAggregate, isOnPage } from './query-plan.ts'
 import { listedMatchesMost } from './query-sql.ts'

@@ -1,5 +1,5 @@
 // Decides in memory whether a row belongs to a query, for the live queries and cached results that a write may affect.
-import { toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
 import { isAggregate, isOnPage } from './query-plan.ts'
 import { itemKeys, missingKey, sortKey } from './sort-key.ts'

@@ -1,10 +1,10 @@
 // Validates a query and converts it to comparisons of sort keys.
-import { fromHex, toHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { fromHex, toHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isComparable, keyAfterPrefix, orderedCharactersMax, sortKey } from './sort-key.ts'
 import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { wordsOf } from './words.ts'
 import type { Query } from '../../../../runtime/contracts/query.ts'
 

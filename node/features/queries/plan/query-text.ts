@@ -1,7 +1,7 @@
 // Names a query without planning it, and copies its result, so that a repeated query costs little more than that copy.
-import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
-import { toBase64 } from '../../../../runtime/bytes/text-encodings.ts'
-import { isPlainObject } from '../../../../runtime/predicates.ts'
+import { copyData } from '../../../../runtime/base/copy-data.ts'
+import { toBase64 } from '../../../../runtime/base/bytes/text-encodings.ts'
+import { isPlainObject } from '../../../../runtime/base/predicates.ts'
 import type { QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
 

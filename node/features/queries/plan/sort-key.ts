@@ -1,5 +1,5 @@
 // Encodes index values as bytes whose order is the values' order, so that SQLite and PostgreSQL compare them alike.
-import { fromHex } from '../../../../runtime/bytes/text-encodings.ts'
+import { fromHex } from '../../../../runtime/base/bytes/text-encodings.ts'
 
 /** Characters of an indexed string that take part in ordering, ranges and prefixes. Equality uses all. */
 export const orderedCharactersMax = 256

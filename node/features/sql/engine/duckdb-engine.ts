@@ -1,6 +1,6 @@
 // The copy of the entities in DuckDB, in memory only. It runs in a child process, or in a thread for a simulation.
 import { DuckDBInstance } from '@duckdb/node-api'
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import { EngineError } from './protocol.ts'
 import { checkStatement } from './statement-check.ts'
 import { appendCell, boundValue, resultValue, sqlTypes } from './values.ts'

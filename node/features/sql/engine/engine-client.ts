@@ -1,5 +1,5 @@
 // Calls a node's SQL engine, and turns its problems into faults.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { sqlMemoryVariable } from '../sql-limits.ts'
 import type { EngineCalls, EngineLink, EngineProblem } from './protocol.ts'

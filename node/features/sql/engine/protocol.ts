@@ -1,5 +1,5 @@
 // What a node asks of its SQL engine. The engine takes requests in order, and a statement sees those before it.
-import type { Column } from '../../../../runtime/sql-tables.ts'
+import type { Column } from '../../../../runtime/definitions/sql-tables.ts'
 
 /** A date is its milliseconds, and JSON its text. */
 export type Cell = string | number | boolean | bigint | null

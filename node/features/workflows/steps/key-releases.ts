@@ -1,8 +1,8 @@
 // Tells entities that steps no longer need their keys. Runs commit together, so their releases share one message, and
 // with it one write, for each entity. They wait only for one turn, because a busy entity soon archives its keys for good.
-import type { Ref } from '../../../../runtime/actor.ts'
+import type { Ref } from '../../../../runtime/definitions/actor.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
-import { releaseName } from '../../../../runtime/durable/system-messages.ts'
+import { releaseName } from '../../../../runtime/protocol/system-messages.ts'
 
 /** By thread and by receiver. */
 const batches = new WeakMap<object, Map<string, object[]>>()

@@ -1,5 +1,5 @@
 // Lets a simulation observe the steps of a workflow, and make the function of a step throw.
-import type { Host } from '../../../../runtime/cell.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { StepRequest } from './step-request.ts'
 
 /** Called before each attempt on that host. What it throws counts as thrown by the step. */

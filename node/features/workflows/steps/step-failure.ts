@@ -1,13 +1,13 @@
 // Decides what follows a failed attempt of a step: a retry, a pause of the run, or the step's failure.
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
-import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { reportsBug } from '../../../../runtime/handlers/failure-kind.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
-import { isClusterOutage, isOutage } from '../../../../runtime/messaging/outage.ts'
+import { isClusterOutage, isOutage } from '../../../../runtime/protocol/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
 import { childRepeated, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import { isShown, setShown } from '../../../../runtime/faults/text-mark.ts'
-import type { FaultCode } from '../../../../runtime/fault.ts'
+import type { FaultCode } from '../../../../runtime/faults/fault.ts'
 import type { StepRecord } from '../history.ts'
 import type { StepRequest } from './step-request.ts'
 

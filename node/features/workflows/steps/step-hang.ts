@@ -1,6 +1,6 @@
 // Has an attempt of a step listed if it hangs, and lets an operator end it.
-import { outOfContext } from '../../../../runtime/context.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { outOfContext } from '../../../../runtime/cell/context.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { hangMonitorOf } from '../../../hosting/entities/hang-monitor.ts'
 import type { WorkflowSelf } from '../history.ts'

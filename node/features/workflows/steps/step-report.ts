@@ -1,8 +1,8 @@
 // Reports the attempts of steps, and failed runs, to the operation counts, the log and the trace.
-import { logFailure } from '../../../../runtime/diagnostics/log-failure.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { logFailure } from '../../../../runtime/cell/diagnostics/log-failure.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
-import type { Host } from '../../../../runtime/cell.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { WorkflowSelf } from '../history.ts'
 
 /** Work that no message encloses. A span recorder turns it into a span if the metadata has a sampled trace. */

@@ -1,8 +1,8 @@
 // Runs a transaction on behalf of a step: exactly once, and for as long as the cluster is unavailable.
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { workflowInvalid } from '../faults.ts'
 import { persistently } from './step-ask.ts'
 import type { WorkflowSelf } from '../history.ts'

@@ -1,6 +1,6 @@
 // Faults for rejected thread moves.
-import { Fault } from '../../../../runtime/fault.ts'
-import type { HomeState } from '../../threads/directory/home-table.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import type { HomeState } from '../../directory/home-table.ts'
 
 export function threadUnknown(path: string, slot: number): Fault {
   return new Fault('thread-unknown', `Cannot move "${path}": the node has no thread ${slot}`, {

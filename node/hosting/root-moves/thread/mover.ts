@@ -1,17 +1,17 @@
 // A thread move: the source's commit strategy and the target's side. A shared flag decides which owns the root.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { arriveMsMax, moveRoot } from '../root-move.ts'
 import { originOfCarried } from '../carried-asks.ts'
 import { pauseSubtree } from '../../../../runtime/migration/quiesce.ts'
 import { restore } from '../../../../runtime/migration/restore.ts'
 import { restoreContextOf } from '../move-context.ts'
-import { withTimeout } from '../../../../runtime/scheduling/timeout.ts'
+import { withTimeout } from '../../../../runtime/time/timeout.ts'
 import type { Captured } from '../../../../runtime/migration/captured.ts'
 import type { CarriedAsk } from '../carried-asks.ts'
 import type { Home } from '../../../../transports/link/record.ts'
 import type { CommitFlags } from './commit-flags.ts'
 import type { ThreadMoveRequest, MoveOutcome } from '../../thread-rpc/thread-protocol.ts'
-import type { RootHost } from '../../threads/root-host.ts'
+import type { RootHost } from '../../root-host.ts'
 
 /** The steps of a move, in order; tests end threads at each. */
 export const moveSteps = [

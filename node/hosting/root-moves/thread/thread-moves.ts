@@ -1,5 +1,5 @@
 // Validates and coordinates moves of roots between the threads of a node.
-import { NODE_LOST } from '../../../../runtime/lifecycle/exit.ts'
+import { NODE_LOST } from '../../../../runtime/protocol/exit.ts'
 import {
   actorUnknown,
   dedicatedTo,
@@ -13,10 +13,10 @@ import {
 import { threadLost } from '../../threads/endpoint.ts'
 import type { CancelSignal } from '../../../../runtime/contracts/cancel-signal.ts'
 import type { WorkerPool } from '../../threads/worker-pool.ts'
-import type { NodeDirectory } from '../../threads/directory/node-directory.ts'
-import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { NodeDirectory } from '../../directory/node-directory.ts'
+import type { HomeEntry } from '../../directory/home-table.ts'
 import type { ThreadMoveRequest, MoveOutcome } from '../../thread-rpc/thread-protocol.ts'
-import type { Respawner } from '../../threads/recovery/respawner.ts'
+import type { Respawner } from '../../thread-recovery/respawner.ts'
 
 /** Default time that a move waits for running handlers. */
 export const moveDeadlineMsDefault = 5_000

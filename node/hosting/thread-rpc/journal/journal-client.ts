@@ -1,7 +1,7 @@
 // A worker thread's proxy for the journal on the main thread.
 import { PendingAppends } from './pending-appends.ts'
 import { closed, describeRecord, tooLarge } from '../../../journal/append-faults.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { journalPageBytesMax, journalPageRecordsMax } from './journal-server.ts'
 import { recordOverheadBytes, recordsOf } from './record-batch.ts'
 import { recordsAtOnceMax } from '../../../../runtime/contracts/journal.ts'

@@ -1,9 +1,9 @@
 // Serves journal requests from worker threads.
-import { BoundedMap } from '../../../../runtime/bounded-map.ts'
+import { BoundedMap } from '../../../../runtime/base/bounded-map.ts'
 import { threadTable } from '../rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import { requestPermit } from '../../../../runtime/durable/writes/write-budget.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { Journal, JournalRecord, WritePermit } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecovery, ThreadCalls } from '../thread-protocol.ts'
 import type { RecordBatch } from './record-batch.ts'

@@ -1,6 +1,6 @@
 // The appends that a worker has batched in one turn, with their completion callbacks.
 import { appendsOf, BatchBuilder } from './record-batch.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { describeRecord } from '../../../journal/append-faults.ts'
 import type { Append } from '../../../../runtime/contracts/journal.ts'
 import type { RecordBatch } from './record-batch.ts'

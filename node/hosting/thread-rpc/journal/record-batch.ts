@@ -1,5 +1,5 @@
 // Packs records or appends into a few buffers for transfer between threads.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { Append, JournalRecord, RecordKind } from '../../../../runtime/contracts/journal.ts'
 
 /** Per-record overhead counted against byte limits. */

@@ -18,7 +18,7 @@ import {
   useCommand,
 } from '../index.ts'
 import { HealthNotice, nodeState, UpgradeNotice } from './status.tsx'
-import { ActorMap } from './actor-map.tsx'
+import { ActorMap } from './actors/actor-map.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
 import { TableCard } from '../components/table.tsx'

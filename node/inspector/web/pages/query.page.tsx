@@ -19,7 +19,7 @@ import {
 import { fieldText } from '../../../commands/framework/format/field-text.ts'
 import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { UnindexedNotice } from './unindexed-notice.tsx'
 import type { EntityList } from '../../entities.ts'

@@ -2,7 +2,7 @@
 import { Badge, Notice, useCommand } from '../index.ts'
 import { plural } from '../data/format.ts'
 import { isVisitor } from '../../../../runtime/cluster/state/member.ts'
-import type { ActorStatus } from '../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus } from '../../../../runtime/cell/diagnostics/inspect.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { NodeReport } from '../../../commands/admin/statistics/statistics.ts'
 import type { ReactNode } from 'react'

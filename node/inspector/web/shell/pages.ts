@@ -124,7 +124,7 @@ export function componentOf({ id, hasModule }: PageEntry): React.ComponentType {
 async function loadAppModule(id: string): Promise<PageModule> {
   const url = `/inspector/pages/${encodeURIComponent(id)}.js`
   const module = (await import(/* @vite-ignore */ url)) as { default: (kit: object) => React.ComponentType }
-  const { ActorMap } = await import('../pages/actor-map.tsx')
+  const { ActorMap } = await import('../pages/actors/actor-map.tsx')
   return {
     default: module.default({ ...(await import('../index.ts')), ActorMap, React, h: React.createElement }),
   }

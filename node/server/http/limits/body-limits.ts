@@ -1,8 +1,8 @@
 // Bounds the memory that request bodies can take.
 import { Readable } from 'node:stream'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { Reservation, ValueCounter, smallRequestBytes } from './request-memory.ts'
-import { memoryRefusal } from '../../../platform/memory-budget.ts'
+import { memoryRefusal } from '../../../platform/memory/memory-budget.ts'
 import type { FastifyInstance } from 'fastify'
 
 /** Bytes of a body without a token, unless the route sets its own `bodyLimit`. */

@@ -2,7 +2,7 @@
 //
 // A connection takes a client's place with its first request. Without a free place it can still be a probe or another
 // node, so a few more connections are accepted, and the oldest of those makes way for a new one.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import type { Socket } from 'node:net'
 
 /** Connections beyond the cap, which can ask the probes and are refused anything else. */

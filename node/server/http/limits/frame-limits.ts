@@ -1,7 +1,7 @@
 // Bounds the memory of the WebSocket messages that are still arriving, and of those that apps parse.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { Reservation, ValueCounter, smallRequestBytes } from './request-memory.ts'
-import { memoryRefusal } from '../../../platform/memory-budget.ts'
+import { memoryRefusal } from '../../../platform/memory/memory-budget.ts'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 

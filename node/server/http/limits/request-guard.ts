@@ -1,7 +1,7 @@
 // The Host, Origin and rate checks that HTTP requests and WebSocket frames share.
 import { isIP } from 'node:net'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { RateLimiter } from '../../../platform/rate-limiter.ts'
 import { proxyHopsOf, requestsPerSecondMaxDefault } from '../http-options.ts'
 import type { IncomingHttpHeaders } from 'node:http'

@@ -1,7 +1,7 @@
 // Counts the bodies and WebSocket messages in progress in the memory budget.
 import { getHeapStatistics } from 'node:v8'
-import { Fault } from '../../../../runtime/fault.ts'
-import { memoryBudget } from '../../../platform/memory-budget.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { memoryBudget } from '../../../platform/memory/memory-budget.ts'
 
 /** A quiet client's requests up to this size use the budget's reserve, so that large ones cannot block logins. */
 export const smallRequestBytes = 16_384

@@ -1,7 +1,7 @@
 // Starts clients' requests in slices, so that a saturated main thread still sends heartbeats and serves other nodes.
 // A burst waits for its turn. New requests are refused only once they keep arriving faster than they can be started.
 import { setImmediate as nextLoopTurn } from 'node:timers/promises'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 
 /** The expected wait for the main thread above which an overloaded node refuses a client's request. */
 export const requestWaitMsMax = 3_000

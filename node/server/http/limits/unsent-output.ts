@@ -1,8 +1,8 @@
 // Counts what a client has yet to read in the memory budget. It follows the connection itself, so it covers responses,
 // streams and every kind of WebSocket alike.
-import { memoryBudget } from '../../../platform/memory-budget.ts'
+import { memoryBudget } from '../../../platform/memory/memory-budget.ts'
 import type { Socket } from 'node:net'
-import type { BudgetedOutput } from '../../../platform/memory-budget.ts'
+import type { BudgetedOutput } from '../../../platform/memory/memory-budget.ts'
 
 /** The heap that one waiting write takes besides its data. */
 const writeOverheadBytes = 160

@@ -1,5 +1,5 @@
 // Keeps the view, events and topic that a `presence` rule opens from callers whom the room has not admitted.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { admitsByHandler } from '../../../apps/room-doors.ts'
 import { checkSeat, seatMissing } from '../../../features/rooms/admission.ts'
 import type { Rule } from '../../../apps/access-rules.ts'

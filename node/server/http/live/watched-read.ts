@@ -2,10 +2,10 @@
 //
 // Callers share a result only as long as the read has never looked at its caller. A shared run is given no caller at
 // all, so nothing of one user can reach another. If it asks for one, each of its watchers gets a run of its own.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
-import { asRefusal } from '../../../../runtime/faults/look-alikes.ts'
-import { isOutage } from '../../../../runtime/messaging/outage.ts'
+import { asRefusal } from '../../../../runtime/handlers/look-alikes.ts'
+import { isOutage } from '../../../../runtime/protocol/outage.ts'
 import { liveHubOf } from '../../../features/live-views/live-hub.ts'
 import { asObject, checkDepth } from '../json.ts'
 import { readName } from '../client-message.ts'

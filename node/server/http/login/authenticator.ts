@@ -1,7 +1,7 @@
 // Turns tokens into callers: the administrator token, its browser sessions, and the tokens of the auth provider.
 import { checkTooSlow } from '../../../apps/access-decision.ts'
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { anonymous } from '../../../commands/framework/access.ts'
 import { LoginChecks } from './login-checks.ts'
 import { mountedRequests } from '../mount/mounted-requests.ts'

@@ -1,7 +1,7 @@
 // The administrator sessions that were signed out, kept on disk and in a cluster setting until they expire.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { replaceFile } from '../../../platform/replace-file.ts'
 import type { Settings } from '../../../cluster/consensus/coordination.ts'
 

@@ -1,5 +1,5 @@
 // Serves the API and the apps' routes below a path of the user's own server, with that server's login.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { publishIfBug, referenceNote } from '../../../../runtime/faults/bug-reports.ts'
 import { logOf } from '../../../apps/apps.ts'
 import { fastifyCookie } from '@fastify/cookie'

@@ -9,7 +9,7 @@ import {
   text,
   timeoutSchema,
 } from './parts.ts'
-import type { ActorDefinition, Handler } from '../../../../runtime/definition.ts'
+import type { ActorDefinition, Handler } from '../../../../runtime/definitions/definition.ts'
 import type { Node } from '../../../node.ts'
 
 interface ExposedMessage {

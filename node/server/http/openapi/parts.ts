@@ -1,5 +1,5 @@
 // The schemas, responses and headers that several operations of the OpenAPI document share.
-import { keyCharactersMax } from '../../../../runtime/durable/system-messages.ts'
+import { keyCharactersMax } from '../../../../runtime/protocol/system-messages.ts'
 import { clientAskMsMax } from '../client-message.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 

@@ -1,7 +1,7 @@
 // Applies the limits of a definition's `connections` to one client.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import type { WebSocket } from 'ws'
-import type { ConnectionOptions } from '../../../../runtime/connections.ts'
+import type { ConnectionOptions } from '../../../../runtime/definitions/connections.ts'
 import type { AppClock } from '../../../platform/app-clock.ts'
 
 /** Size of a frame that a connection sends to its entity. */

@@ -1,9 +1,9 @@
 // Connects a WebSocket of another protocol to an entity, which gets its frames as the message `frame`.
 //
 // Such a protocol relies on an unbroken stream. So each frame is an ask, and the socket closes if one fails.
-import { mailboxMessagesDefault } from '../../../../runtime/definition.ts'
-import { Fault } from '../../../../runtime/fault.ts'
-import { isOutage } from '../../../../runtime/messaging/outage.ts'
+import { mailboxMessagesDefault } from '../../../../runtime/definitions/definition.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isOutage } from '../../../../runtime/protocol/outage.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { clockOf } from '../../../features/live-views/live-node.ts'
 import { statusOf } from '../fault-status.ts'
@@ -11,7 +11,7 @@ import { ConnectionLimits } from './connection-limits.ts'
 import { identityOf } from './identity.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { WebSocket } from 'ws'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Peer, RoomLink } from '../../../features/rooms/room-link.ts'
 import type { HttpContext } from '../http-context.ts'
 

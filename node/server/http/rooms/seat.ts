@@ -1,5 +1,5 @@
 // A presence of Troupe's client at an entity with `connections`.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { checkNotInternal } from '../../../../runtime/messaging/validation.ts'
 import { decide } from '../../../apps/access-decision.ts'
 import { requireSchema } from '../../../apps/user-payloads.ts'

@@ -1,7 +1,7 @@
 // Counts the outcome of each request to an app's routes.
 import { toFault } from '../fault-status.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { Operation, OperationMeter } from '../../../../runtime/diagnostics/operations.ts'
+import type { Operation, OperationMeter } from '../../../../runtime/cell/diagnostics/operations.ts'
 
 /** A property, because an entry in a weak map costs each request several times as much. */
 const counted = Symbol('counted')

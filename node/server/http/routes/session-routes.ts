@@ -1,5 +1,5 @@
 // Browser sessions: the one-time login URL, and setting, reading and clearing the session cookie.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { readName } from '../client-message.ts'
 import { publicRoute } from '../http-context.ts'
 import { asObject } from '../json.ts'

@@ -2,7 +2,7 @@
 import { receiverOf } from '../client-message.ts'
 import { asObject } from '../json.ts'
 import { RefusedAsks } from './refused-asks.ts'
-import type { AskOrder } from '../../../../runtime/messaging/call-message.ts'
+import type { AskOrder } from '../../../../runtime/protocol/call-message.ts'
 import type { JsonObject } from '../json.ts'
 
 export class MessageIntake {

@@ -1,5 +1,5 @@
 // Calls many functions periodically with few timers. Waking a process for each socket costs more than the socket's check.
-import { outOfContext } from '../../../../runtime/context.ts'
+import { outOfContext } from '../../../../runtime/cell/context.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 

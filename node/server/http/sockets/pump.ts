@@ -1,6 +1,6 @@
 // Copies a stream's records to a client without starving the event loop.
 import { setImmediate } from 'node:timers/promises'
-import { unlessAborted } from '../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 
 /** A generator that never waits would otherwise block heartbeats. */
 const recordsPerTurn = 256

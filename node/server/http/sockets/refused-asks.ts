@@ -1,11 +1,11 @@
 // Takes the asks that a socket has refused for good out of their client's order. The receiver never sees such an ask, and
 // would refuse the asks behind it, which messages without `retry` could then overtake. The next ask takes the refusal
 // to the receiver, so that a client which has missed it gets it again, even if it has gained access meanwhile.
-import { Fault } from '../../../../runtime/fault.ts'
-import { isAskOrder } from '../../../../runtime/messaging/call-message.ts'
-import { isRetried } from '../../../../runtime/messaging/outage.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isAskOrder } from '../../../../runtime/protocol/call-message.ts'
+import { isRetried } from '../../../../runtime/protocol/outage.ts'
 import { requestInvalid } from '../fault-status.ts'
-import type { AskOrder } from '../../../../runtime/messaging/call-message.ts'
+import type { AskOrder } from '../../../../runtime/protocol/call-message.ts'
 
 const keptMost = 64
 

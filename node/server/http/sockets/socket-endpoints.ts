@@ -1,7 +1,7 @@
 // Finds the app's endpoint for a WebSocket, checks its client, and hands the socket to the app or to an entity.
-import { compiled } from '../../../../runtime/definition.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { compiled } from '../../../../runtime/definitions/definition.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { decide } from '../../../apps/access-decision.ts'
 import { matchSocketPath } from '../../../apps/app-socket.ts'
 import { socketPath } from '../../../client/protocol.ts'

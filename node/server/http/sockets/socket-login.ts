@@ -1,6 +1,6 @@
 // Knows whose token a WebSocket has, admits each operation for its caller, and ends those whose login has ended.
-import { Fault } from '../../../../runtime/fault.ts'
-import { isThenable } from '../../../../runtime/thenable.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isThenable } from '../../../../runtime/base/thenable.ts'
 import type { IncomingMessage } from 'node:http'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { HttpContext } from '../http-context.ts'

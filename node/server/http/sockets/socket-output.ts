@@ -1,5 +1,5 @@
 // Writes the frames of one WebSocket, and notices when its client falls behind.
-import { toJson } from '../../../platform/to-json.ts'
+import { toJson } from '../../../platform/json/to-json.ts'
 import { sendInParts } from './frame-parts.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'

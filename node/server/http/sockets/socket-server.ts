@@ -1,6 +1,6 @@
 // Accepts WebSocket upgrades for the API and for apps' own endpoints, and drops dead and slow clients.
 import { WebSocketServer } from 'ws'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { logOf } from '../../../apps/apps.ts'
 import { heartbeatMs, movingQuery, partsQuery, socketPath } from '../../../client/protocol.ts'
 import { requestInvalid, serviceUnavailable } from '../fault-status.ts'

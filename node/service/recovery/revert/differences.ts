@@ -1,7 +1,7 @@
 // Describes how a revert changes a state, one line for each field.
 import { isDeepStrictEqual } from 'node:util'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
-import { plain } from '../../../platform/plain.ts'
+import { plain } from '../../../platform/json/plain.ts'
 
 export function* differencesOf(field: string, now: unknown, then: unknown): Generator<string> {
   if (isDeepStrictEqual(now, then)) return

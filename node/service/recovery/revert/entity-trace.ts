@@ -1,10 +1,10 @@
 // Reads from an entity's records what it has exchanged with other actors: its parts in transactions, and reliable messages.
 import { formerPeers } from '../../../../runtime/durable/delivery-state.ts'
 import { commitOf } from '../../../../runtime/durable/state/replay.ts'
-import { decidedTimer, preparedTimer } from '../../../../runtime/durable/transaction/protocol.ts'
+import { decidedTimer, preparedTimer } from '../../../../runtime/protocol/transaction-messages.ts'
 import type { Commit, CommitCodec, ReliableMessage } from '../../../../runtime/contracts/commit.ts'
 import type { StoredRecord } from '../../../../runtime/durable/state/replay.ts'
-import type { Decision, Prepared } from '../../../../runtime/durable/transaction/protocol.ts'
+import type { Decision, Prepared } from '../../../../runtime/protocol/transaction-messages.ts'
 
 export interface TransactionPart {
   readonly id: string

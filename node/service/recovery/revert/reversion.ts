@@ -1,8 +1,8 @@
 // One run of `revert`. It works out the state of every entity before it changes any.
-import { revertName } from '../../../../runtime/durable/system-messages.ts'
+import { revertName } from '../../../../runtime/protocol/system-messages.ts'
 import { findSharedObjects } from '../../../../runtime/durable/state/shared-objects.ts'
 import { removedFields, shapeOf } from '../../../../runtime/durable/state/state-fields.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'
 import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { replayTarget } from '../../../commands/built-in/journal/historical-state.ts'

@@ -1,5 +1,5 @@
 // Opens the archive for a node that backs up to it: creates a new one, survives a lost header, and changes the passphrase.
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import { backupDamaged } from '../manifest.ts'
 import { ArchiveKeys, headerName } from './archive-keys.ts'
 import { Archive, backupFailed, readHeader } from './archive.ts'

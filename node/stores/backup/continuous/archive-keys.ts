@@ -1,10 +1,10 @@
 // `backup.json`, the only object that is not encrypted, and the keys that it gives together with the passphrase.
 import { randomBytes } from 'node:crypto'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { FileCipher, saltBytes, scryptPowerDefault } from '../../../cluster/trust/file-cipher.ts'
 import { isSealedKey } from '../identity-key.ts'
 import { backupDamaged, backupNewer } from '../manifest.ts'
-import { toBase64 } from '../../../../runtime/bytes/text-encodings.ts'
+import { toBase64 } from '../../../../runtime/base/bytes/text-encodings.ts'
 
 export const headerName = 'backup.json'
 /** Format 2 adds `earlier`. A backup whose passphrase was never changed has format 1. */

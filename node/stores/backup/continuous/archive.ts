@@ -1,7 +1,7 @@
 // The objects of a continuous backup. docs/internals/backup.md describes them.
 import { promisify } from 'node:util'
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { backupDamaged } from '../manifest.ts'
 import { ArchiveKeys, headerName } from './archive-keys.ts'
 import { lastCutUpTo, timeOfCut } from './timeline.ts'

@@ -1,6 +1,6 @@
 // Brings an erasure into the continuous backup when no service is backing the data up, as on a stopped service's folder.
-import { Fault } from '../../../../runtime/fault.ts'
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import { SystemDisk } from '../../../platform/system/system-disk.ts'
 import { passphraseFrom } from '../../../cluster/trust/passphrase.ts'
 import { SystemPathGuard } from '../../../cluster/trust/path-guard.ts'

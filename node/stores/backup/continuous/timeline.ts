@@ -2,7 +2,7 @@
 //
 // A cut is named by a number that only rises. That is its Unix time in milliseconds until a clock is set back. From then
 // on, it is the time plus an offset.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 
 /** Cuts expire in this many steps per retention period. */
 const expirySteps = 50

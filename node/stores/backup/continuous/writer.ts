@@ -8,12 +8,12 @@
 // the volume waits until the holder's lease is over. If the original still runs, it renews the lease with a new token
 // meanwhile, and the newcomer is refused from then on.
 import { randomBytes } from 'node:crypto'
-import { invariant } from '../../../../runtime/invariant.ts'
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import { backupFailed, tokenOf } from './archive.ts'
 import { busyLeaseMs, idleLeaseMs } from './lineage.ts'
 import { afterRunning } from './timeline.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { ArchiveAccess } from './archive-access.ts'
 import type { Archive, Cut, Head, Holder } from './archive.ts'
 import type { Lineage } from './lineage.ts'

@@ -1,6 +1,6 @@
 // The council's log in PostgreSQL: appends commands, and applies those of all nodes to the local replica in order.
 import { randomUUID } from 'node:crypto'
-import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
+import { coalesce } from '../../../../runtime/base/coalesce.ts'
 import { rolledBack } from '../continuity.ts'
 import type { CommitResult, CouncilMachine } from '../../../../runtime/cluster/council/council.ts'
 import type { CouncilBackend, LogEntry } from './council-backend.ts'

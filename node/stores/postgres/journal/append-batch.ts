@@ -1,5 +1,5 @@
 // Validates appends against their actors' heads, and stores them with one statement.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { conflicting } from '../../../journal/append-faults.ts'
 import type { Append } from '../../../../runtime/contracts/journal.ts'
 import type { BatchActor, JournalBackend } from './journal-backend.ts'

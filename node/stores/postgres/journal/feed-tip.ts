@@ -1,5 +1,5 @@
 // Tracks the position below which the cluster's feed is complete.
-import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
+import { coalesce } from '../../../../runtime/base/coalesce.ts'
 import type { Database } from '../database.ts'
 import type { BatchResult } from './append-batch.ts'
 

@@ -17,7 +17,7 @@ import type {
   PastStatePolicy,
   WakeTime,
 } from '../../../../runtime/contracts/journal.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { ConnectionBudget } from '../connection-checks.ts'
 import type { Database } from '../database.ts'
 import type { BatchRecord } from './journal-backend.ts'

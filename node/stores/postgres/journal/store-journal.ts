@@ -1,6 +1,6 @@
 // Claims, replays and appends actors' records in a PostgreSQL store, directly or through a trusted node.
-import { Fault } from '../../../../runtime/fault.ts'
-import { invariant } from '../../../../runtime/invariant.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { limitOf } from '../../../../runtime/contracts/journal.ts'
 import { closed, describeRecord } from '../../../journal/append-faults.ts'
 import { claimRejected, JournalWriter } from './writer.ts'

@@ -1,6 +1,6 @@
 // Runs a node's claims, appends and releases in call order, in batches. It keeps only the heads of claimed actors.
 import { setImmediate } from 'node:timers/promises'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { describeRecord, fenced, tooLarge } from '../../../journal/append-faults.ts'
 import { AppendBatch } from './append-batch.ts'
 import type { Append } from '../../../../runtime/contracts/journal.ts'

@@ -1,7 +1,7 @@
 // Copies a stopped node or cluster into an empty store, in one transaction.
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
 import { openClusterKeys } from '../cluster-keys.ts'
 import { escapeTag } from '../journal/rows.ts'
@@ -10,7 +10,7 @@ import { initialStoreState } from './cluster-state.ts'
 import { actorsOf, openSource } from './source.ts'
 import { VerifiedInsert } from './verified-insert.ts'
 import { settleAll } from '../../backup/write-backup.ts'
-import { Mutex } from '../../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../../runtime/base/mutex.ts'
 import type { Query } from '../database.ts'
 import type { ActorCopy, Source } from './source.ts'
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { readIdentity, readIdSecret } from '../../../journal/log/identity-file.ts'
 import { openSystemJournal } from '../../../journal/system-journal.ts'
 import { isNewer, versionOf } from '../../../cluster/mirrors/resume-point.ts'

@@ -1,6 +1,6 @@
 // Inserts rows in batches, then reads each batch back and compares it.
 import { isDeepStrictEqual } from 'node:util'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import type { Query } from '../database.ts'
 
 const batchRows = 1_000

@@ -5,7 +5,7 @@ import { mayPropose } from '../../../cluster/consensus/proposal-authorization.ts
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { SqlBackend } from '../council/sql-backend.ts'
 import { decodeMessage, encodeMessage, encodePage, parseRequest } from './proxy-protocol.ts'
-import { KeyedLimit } from '../../../../runtime/keyed-limit.ts'
+import { KeyedLimit } from '../../../../runtime/base/keyed-limit.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Peers } from '../../../cluster/peers/peers.ts'
 import type { Database } from '../database.ts'

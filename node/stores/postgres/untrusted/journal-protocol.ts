@@ -1,6 +1,6 @@
 // The journal requests of untrusted nodes, and their validation.
 import { recordBytesMax, recordTagsMax } from '../../../../runtime/contracts/journal.ts'
-import { isCount } from '../../../../runtime/predicates.ts'
+import { isCount } from '../../../../runtime/base/predicates.ts'
 import { batchClaims, batchOperations } from '../journal/writer.ts'
 import { definePeerCall } from '../../../cluster/peer-calls/peer-call.ts'
 import type {

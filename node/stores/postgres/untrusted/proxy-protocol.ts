@@ -1,8 +1,8 @@
 // Council requests of untrusted nodes. A message is a version byte, a u32 length, a JSON header and a binary body.
 import { commandBytesMax } from '../../../../runtime/cluster/raft/entry.ts'
-import { isCount } from '../../../../runtime/predicates.ts'
+import { isCount } from '../../../../runtime/base/predicates.ts'
 import { storeLeaseMsMax, storeLeaseMsMin } from '../../../store-options.ts'
-import { tryParseJson } from '../../../platform/parse-json.ts'
+import { tryParseJson } from '../../../platform/json/parse-json.ts'
 import type { LogEntry, LogPage } from '../council/council-backend.ts'
 
 /** Differs from the first byte of every Raft message. */

@@ -1,7 +1,7 @@
 // Sends an untrusted node's journal operations to a trusted node, and retries them through the others.
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../../runtime/fault.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { journalCall } from './journal-protocol.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { JournalHead, JournalRecord } from '../../../../runtime/contracts/journal.ts'

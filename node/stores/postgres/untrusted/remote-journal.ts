@@ -1,6 +1,6 @@
 // The journal of an untrusted node of a PostgreSQL cluster: the records of the roots that were moved to it.
 import { isClaimedByUntrusted } from '../../../../runtime/cluster/state/home.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { limitOf } from '../../../../runtime/contracts/journal.ts'
 import { StoreJournal } from '../journal/store-journal.ts'
 import { storeStopMsMax } from '../../../store-options.ts'

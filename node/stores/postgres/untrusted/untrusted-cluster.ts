@@ -1,5 +1,5 @@
 // Joins a PostgreSQL cluster as an untrusted node, through its trusted nodes.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import { Cluster } from '../../../cluster/cluster.ts'
 import { sharedJournalTransfer } from '../../../cluster/moves/journal-transfer.ts'
 import { PostgresCouncil } from '../council/postgres-council.ts'

@@ -1,5 +1,5 @@
 // Applies a stored change to a state. An entity's memory and every replay use this one function, so they cannot differ.
-import { setOwn } from '../../../own-property.ts'
+import { setOwn } from '../../../base/own-property.ts'
 import type { Change, Commit, ListPart, StatePatch } from '../../../contracts/commit.ts'
 
 type Fields = Record<string, unknown>

@@ -1,10 +1,10 @@
 // Turns the patch of a prepared transaction into the whole state that it leads to, before its entity is converted.
-import { preparedTimer } from '../../transaction/protocol.ts'
-import { copyData } from '../copy-data.ts'
+import { preparedTimer } from '../../../protocol/transaction-messages.ts'
+import { copyData } from '../../../base/copy-data.ts'
 import { patchedState } from './apply.ts'
 import type { Commit, CommitCodec } from '../../../contracts/commit.ts'
 import type { DeliveryState } from '../../delivery-state.ts'
-import type { Prepared } from '../../transaction/protocol.ts'
+import type { Prepared } from '../../../protocol/transaction-messages.ts'
 
 /** @param written the committed state, in the version that has prepared the change */
 export function expandPreparedPatch(

@@ -3,7 +3,7 @@
 // Each object of a tree knows its shape, in a private field that no other code can see. A shape that many objects have
 // gets generated code, because a loop over keys takes about eight times as long.
 import { isRef } from '../../../messaging/ref.ts'
-import { copyData } from '../copy-data.ts'
+import { copyData } from '../../../base/copy-data.ts'
 
 type Fields = Record<string, unknown>
 

@@ -3,7 +3,7 @@
 // A handler works on a copy of its own. Its change is found by comparison and applied to the tree, so a reference that
 // it keeps changes nothing and shows nothing later. Within a transaction, each handler's change leads to a working
 // tree, which shares its unchanged parts with the committed one.
-import { freezeCopy } from '../copy-data.ts'
+import { freezeCopy } from '../../../base/copy-data.ts'
 import { applyChange } from './apply.ts'
 import { Comparison } from './comparison.ts'
 import { copyOf, mark, objectsIn } from './shapes.ts'

@@ -1,7 +1,7 @@
 // Makes parts of a state tree from a handler's values, and refuses what a tree cannot hold.
 import { types } from 'node:util'
-import { payloadKind } from '../../../messaging/payload-kind.ts'
-import { payloadDepthMax, payloadNodesMax } from '../../../messaging/payload.ts'
+import { payloadKind } from '../../../protocol/payload-kind.ts'
+import { payloadDepthMax, payloadNodesMax } from '../../../protocol/payload.ts'
 import { isRef } from '../../../messaging/ref.ts'
 import { copyLeaf, mark } from './shapes.ts'
 

@@ -1,7 +1,7 @@
 // Finds the plain actors that still crash on a bug when a simulation's faults have ended.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
-import { thrownLine } from '../../../../runtime/diagnostics/stack-head.ts'
+import { thrownLine } from '../../../../runtime/faults/stack-head.ts'
 import { isFromBadRelease } from '../bad-release.ts'
 import type { Node } from '../../../../node/node.ts'
 import type { Problem } from '../../../testing/app/node-work.ts'

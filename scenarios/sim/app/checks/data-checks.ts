@@ -8,7 +8,7 @@ import { keepKeysMsDefault } from '../../../../runtime/durable/keys/key-lookup.t
 import { entryOf } from '../../../../runtime/durable/keys/recent-keys.ts'
 import { indexFieldsOf, rowFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { commitOf, journalSource } from '../../../../runtime/durable/state/replay.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { entityAt, readLive, readStored, storedEntities } from '../stored-entities.ts'
 import { brief } from '../timeline.ts'
 import type { Commit } from '../../../../runtime/contracts/commit.ts'

@@ -1,7 +1,7 @@
 // Finds the errors of a simulated app that reach no caller, and that a node therefore only logs.
 import { currentOwner } from '../../../../node/platform/stray-errors.ts'
-import { reportsBug } from '../../../../runtime/durable/failure-kind.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { reportsBug } from '../../../../runtime/handlers/failure-kind.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
 import { errorText } from '../../../testing/app/app-test.ts'
 import { unexpected } from '../../../testing/app/node-work.ts'

@@ -3,14 +3,14 @@
 // A program can tell a proxy from its object, so this may change the run. It therefore gets a replay of its own, from
 // which the report takes only the lines of the changes that the ordinary replay has made too.
 import { inspect } from 'node:util'
-import { ownProperty } from '../../../../runtime/own-property.ts'
+import { ownProperty } from '../../../../runtime/base/own-property.ts'
 import { replaceMember } from '../../determinism-guard.ts'
 import { CallSite } from './call-site.ts'
 import { fieldPath } from './fields.ts'
 import { messageKey } from './recording.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
-import type { StateTracer } from '../../../../runtime/observer.ts'
-import type { Self } from '../../../../runtime/actor.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
+import type { StateTracer } from '../../../../runtime/cell/observer.ts'
+import type { Self } from '../../../../runtime/definitions/actor.ts'
 import type { Callable } from '../../determinism-guard.ts'
 import type { Handled, Recording } from './recording.ts'
 

@@ -1,10 +1,10 @@
 // Records each run of an app's commands, and how it has ended. It only observes.
-import { contextErrand } from '../../../../runtime/context.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { contextErrand } from '../../../../runtime/cell/context.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { brief } from '../timeline.ts'
 import { CallSite } from './call-site.ts'
 import { thrownKindOf } from './recording.ts'
-import type { Errand } from '../../../../runtime/context.ts'
+import type { Errand } from '../../../../runtime/cell/context.ts'
 import type { CommandObserver } from '../command-runs.ts'
 import type { Invocation, Moment } from './recording.ts'
 

@@ -5,7 +5,7 @@
 import { replaceMember } from '../../determinism-guard.ts'
 import { changesOf, digestOf, fieldsOf } from './fields.ts'
 import { messageOf } from './recording.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Fields } from './fields.ts'
 import type { Handled } from './recording.ts'
 

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { isRef } from '../../../../runtime/messaging/ref.ts'
-import { ownProperty } from '../../../../runtime/own-property.ts'
+import { ownProperty } from '../../../../runtime/base/own-property.ts'
 
 /** The rest of a larger value is not compared. */
 const fieldsKept = 5_000

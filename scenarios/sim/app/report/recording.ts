@@ -1,7 +1,7 @@
 // What a recorded run of an app has sent and handled.
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isBug } from '../../../../runtime/faults/app-faults.ts'
-import { isOutage } from '../../../../runtime/messaging/outage.ts'
+import { isOutage } from '../../../../runtime/protocol/outage.ts'
 import { faultRowOf } from '../../../../runtime/faults/fault-table.ts'
 import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { brief } from '../timeline.ts'

@@ -1,5 +1,5 @@
 // Records the attempts of workflow steps, and how each run has ended. Like the message recorder, it only observes.
-import { contextOwner } from '../../../../runtime/context.ts'
+import { contextOwner } from '../../../../runtime/cell/context.ts'
 import {
   attemptObserver,
   failureObservers,
@@ -9,7 +9,7 @@ import { hasCompensation } from '../../../../node/features/workflows/steps/step-
 import { brief } from '../timeline.ts'
 import { CallSite } from './call-site.ts'
 import { messageOf } from './recording.ts'
-import type { Owner } from '../../../../runtime/context.ts'
+import type { Owner } from '../../../../runtime/cell/context.ts'
 import type { History } from '../../../../node/features/workflows/history.ts'
 import type { StepRequest } from '../../../../node/features/workflows/steps/step-request.ts'
 import type { Attempt, Failed, Moment, Recording, Run } from './recording.ts'

@@ -2,9 +2,9 @@
 import { CallSite } from './call-site.ts'
 import { changesOf, digestOf, fieldsOf } from './fields.ts'
 import { messageOf } from './recording.ts'
-import type { TaskOptions } from '../../../../runtime/handler-api.ts'
-import type { TaskBody } from '../../../../runtime/observer.ts'
-import type { Self } from '../../../../runtime/actor.ts'
+import type { TaskOptions } from '../../../../runtime/definitions/handler-api.ts'
+import type { TaskBody } from '../../../../runtime/cell/observer.ts'
+import type { Self } from '../../../../runtime/definitions/actor.ts'
 import type { Fields } from './fields.ts'
 import type { Handled, Message, Sent } from './recording.ts'
 

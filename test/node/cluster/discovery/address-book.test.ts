@@ -1,7 +1,7 @@
 // Tests persistence and write coalescing of the address book.
 import { expect, test } from 'vitest'
 import { AddressBook, bookPeersMax } from '../../../../node/cluster/discovery/address-book.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { MemoryFiles } from '../../../../scenarios/testing/disk/memory-files.ts'
 
 const entry = (peer: string): { peer: string; name: string; addresses: string[] } => ({

@@ -1,6 +1,6 @@
 // A node outlasts a partition as it does a pause, on either store.
 import { expect, test } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { poster, shop } from '../roots/print-shop.ts'
 import { Bank } from './bank.ts'
 

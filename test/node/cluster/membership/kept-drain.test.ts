@@ -1,6 +1,6 @@
 // How long an operator's drain and a shrink last.
 import { expect, test } from 'vitest'
-import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { restoreState, snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
 import { book, counting, library, Machines } from '../mirrors/machines.ts'
 

@@ -1,6 +1,6 @@
 // Tests removal and rejoining of a member.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { joinRetryMs } from '../../../../node/cluster/membership/membership.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'

@@ -1,7 +1,7 @@
 // Tests join and leave faults and timeouts.
 import { expect, test } from 'vitest'
 import { joinMsMax, Membership } from '../../../../node/cluster/membership/membership.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import type { CommandResult } from '../../../../runtime/cluster/commands/result.ts'
 

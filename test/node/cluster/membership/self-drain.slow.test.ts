@@ -1,7 +1,7 @@
 // A node that is much slower than its peers hands over its work, and returns when it is well.
 import { expect, test } from 'vitest'
 import { diagnose } from '../../../../node/service/doctor/cluster-checks.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank, paths, stores } from './bank.ts'
 
 function slowSyncs(bank, name, ms) {

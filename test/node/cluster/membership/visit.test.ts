@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { lostNodes } from '../../../../node/inspector/cluster-monitor.ts'
 import { visitorLabel } from '../../../../runtime/cluster/state/member.ts'
-import { holdersOf } from '../../../../runtime/cluster/state/replica-set.ts'
+import { holdersOf } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { account } from '../../../../scenarios/stories/hello/account.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 

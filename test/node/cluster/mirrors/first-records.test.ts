@@ -1,6 +1,6 @@
 // A first record goes to the replica without an open request, and a replica never keeps a record that the owner lacks.
 import { expect, test, vi } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { MirrorFixture } from './mirror-fixture.ts'
 import type { Claim } from '../../../../runtime/contracts/journal.ts'
 

@@ -1,9 +1,9 @@
 // Step-by-step tests of replication: acknowledgement, promotion and epochs.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { MirrorFixture } from './mirror-fixture.ts'
 import { numberingSpan } from '../../../../runtime/contracts/journal.ts'
-import { threadEpochs } from '../../../../node/hosting/threads/directory/cluster-directory.ts'
+import { threadEpochs } from '../../../../node/hosting/directory/cluster-directory.ts'
 import type { Claim } from '../../../../runtime/contracts/journal.ts'
 
 const [a, b, c] = [1, 2, 3]

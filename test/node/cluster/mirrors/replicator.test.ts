@@ -4,7 +4,7 @@ import { checkFrame, frameHeadAt, readRecords } from '../../../../node/journal/l
 import { Replicator } from '../../../../node/cluster/mirrors/replicator.ts'
 import { copyRetryMs } from '../../../../node/cluster/mirrors/replica-progress.ts'
 import { decodeReplicationMessage } from '../../../../node/cluster/mirrors/replication-protocol.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../../node/journal/memory-journal.ts'
 import { Writer } from '../../../contracts/journal-writer.ts'

@@ -1,6 +1,6 @@
 // An entity's move meets another move, or loses its target.
 import { expect, test } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { poster, shop } from '../roots/print-shop.ts'
 

@@ -1,6 +1,6 @@
 // Tests moving roots between nodes.
 import { describe, expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { album, hoarder, stayer } from './stayer.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'

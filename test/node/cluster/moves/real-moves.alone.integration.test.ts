@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { found, SystemClusterFixture } from '../fixtures/system-cluster.ts'
-import type { Ref } from '../../../../runtime/actor.ts'
+import type { Ref } from '../../../../runtime/definitions/actor.ts'
 
 test('loses no messages while a counter moves back and forth', async () => {
   await using room = await SystemClusterFixture.open()

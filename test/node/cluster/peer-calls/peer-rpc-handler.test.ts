@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { PeerRpcHandler } from '../../../../node/cluster/peer-calls/peer-rpc-handler.ts'
 import { PeerCalls } from '../../../../node/cluster/peer-calls/peer-calls.ts'
-import type { NodeDirectory } from '../../../../node/hosting/threads/directory/node-directory.ts'
+import type { NodeDirectory } from '../../../../node/hosting/directory/node-directory.ts'
 import type { Link } from '../../../../transports/link/link.ts'
 import type { Member } from '../../../../runtime/cluster/state/member.ts'
 

@@ -4,9 +4,9 @@ import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { frozenCallMsMax } from '../../../../node/cluster/peers/member-links.ts'
 import { restless, sleeper } from '../fixtures/hanging-actors.ts'
-import { compiled } from '../../../../runtime/definition.ts'
+import { compiled } from '../../../../runtime/definitions/definition.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
-import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
+import type { Exit } from '../../../../runtime/protocol/exit.ts'
 
 const counterFile = new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 const sleepersFile = new URL('../fixtures/hanging-actors.ts', import.meta.url).pathname

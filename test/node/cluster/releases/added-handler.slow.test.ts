@@ -3,7 +3,7 @@ import { defineActor, defineApp, defineEntity, defineWorkflow, workflowResult } 
 import { expect, test } from 'vitest'
 import { restoreState, snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank, stores } from '../membership/bank.ts'
 
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank, stores } from '../membership/bank.ts'
 import { bakery } from './bakery.ts'
 

@@ -2,8 +2,8 @@
 import { expect, test, vi } from 'vitest'
 import { variations } from '../../../support/variations.ts'
 import { PostgresCouncil } from '../../../../node/stores/postgres/council/postgres-council.ts'
-import { shardKey } from '../../../../runtime/cluster/state/replica-set.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { poster, shop } from './print-shop.ts'
 

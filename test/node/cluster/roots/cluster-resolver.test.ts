@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { ClusterResolver, waitingLookupsMax } from '../../../../node/cluster/roots/cluster-resolver.ts'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { threadEpochs } from '../../../../node/hosting/threads/directory/cluster-directory.ts'
+import { threadEpochs } from '../../../../node/hosting/directory/cluster-directory.ts'
 import { StateFixture } from '../../../runtime/cluster/state/state-fixture.ts'
 import type { Home } from '../../../../transports/link/record.ts'
 

@@ -4,7 +4,7 @@ import { defineActor } from 'troupe'
 import { RefTable } from '../../../../runtime/messaging/ref-table.ts'
 import { spawnInCluster } from '../../../../node/cluster/roots/cluster-spawn.ts'
 import { StateFixture } from '../../../runtime/cluster/state/state-fixture.ts'
-import type { ActorDefinition } from '../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ClusterSpawnRequest, ClusterSpawnDeps } from '../../../../node/cluster/roots/cluster-spawn.ts'
 
 const counter = defineActor('counter', { state: () => 0, on: { get: () => 0 } }) as unknown as ActorDefinition

@@ -1,7 +1,7 @@
 // A shard moves although its slow work always overlaps, and its other entities do not wait for that work.
 import { expect, test } from 'vitest'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank, stores } from '../membership/bank.ts'
 import { poster, shop } from './print-shop.ts'
 

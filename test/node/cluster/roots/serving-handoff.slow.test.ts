@@ -2,7 +2,7 @@
 import { defineApp, workflowResult } from 'troupe'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank, stores } from '../membership/bank.ts'
 import { order, poster, shop } from './print-shop.ts'
 

@@ -1,6 +1,6 @@
 // Tests starting failed-over roots.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import {
   takeoverRetryMs,

@@ -1,6 +1,6 @@
 // A cluster's node that code has started stops as `troupe serve` does.
 import { expect, test } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { poster, shop } from '../roots/print-shop.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
 

@@ -1,6 +1,6 @@
 // A node stops while one of its roots is being moved.
 import { describe, expect, test, vi } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
 import { delayTransfer } from './slow-transfer.ts'

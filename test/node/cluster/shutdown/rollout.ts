@@ -1,6 +1,6 @@
 // A seeded rolling restart in simulated time, with the real shutdown, real clients and slow handlers.
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { stopTimeoutMsDefault } from '../../../../node/cluster/shutdown/budgets.ts'
 import { SimulatedUsers } from '../../../../scenarios/sim/app/simulated-users.ts'
 import { RunRecorder } from '../../../../scenarios/sim/run-recorder.ts'

@@ -1,6 +1,6 @@
 // Delays one move without slowing its nodes, as a large state does.
 import { vi } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 
 /** Call it at the step `sent`. */
 export function delayTransfer(cluster, target, ms) {

@@ -1,6 +1,6 @@
 // The order of a shutdown's stages, as actors, apps and clients see it.
 import { expect, test } from 'vitest'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { simulatedServices } from '../../../../scenarios/testing/simulated-service.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { load, usersOf } from './rollout.ts'

@@ -1,7 +1,7 @@
 // A root keeps its state and mail when a stop meets a move or a brief partition.
 import { describe, expect, test } from 'vitest'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Bank } from '../membership/bank.ts'
 import { clerk, desk } from './clerk.ts'
 import { delayTransfer } from './slow-transfer.ts'

@@ -1,7 +1,7 @@
 // Join message parsing: malformed input gives a fault and leaves the server unchanged.
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import {
   field,
   fieldsMax,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { sha256 } from '../../../../transports/libp2p/identity/keys.ts'
 import { IdentityKey } from '../../../../transports/libp2p/identity/identity-key.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { RateLimiter } from '../../../../node/platform/rate-limiter.ts'
 import { joinCluster, makeToken } from '../../../../node/cluster/trust/trust-commands.ts'
 import {

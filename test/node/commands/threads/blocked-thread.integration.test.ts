@@ -1,12 +1,12 @@
 // Diagnoses a real worker whose event loop is blocked.
 import { expect, test } from 'vitest'
 import { startNode } from 'troupe'
-import { careless, room } from '../../hosting/threads/recovery/stray-actors.ts'
+import { careless, room } from '../../hosting/thread-recovery/stray-actors.ts'
 import { eventually } from '../../../support/readiness.ts'
 import { ThreadedConsole } from './threaded-console.ts'
 
 test('threads and why name the actor that blocks a thread', async () => {
-  const load = [new URL('../../hosting/threads/recovery/stray-actors.ts', import.meta.url).href]
+  const load = [new URL('../../hosting/thread-recovery/stray-actors.ts', import.meta.url).href]
   const node = await startNode({ threads: 1, threadStallMs: 600_000, load, log: false })
   await using shell = new ThreadedConsole(node)
   await using cleanup = new AsyncDisposableStack()

@@ -5,7 +5,7 @@ import { defineApp, defineEntity, defineRead } from 'troupe'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { lazyCopy } from '../../../../node/features/live-views/lazy-copy.ts'
 import { isolatedView } from '../../../../node/features/live-views/state-copy.ts'
-import { copyData } from '../../../../runtime/durable/state/copy-data.ts'
+import { copyData } from '../../../../runtime/base/copy-data.ts'
 import { describeValue } from '../../../differential/values.ts'
 
 function large() {

@@ -1,7 +1,7 @@
 // A rule that asks the watched entity is checked before each delivery, without delaying it or causing more of them.
 import { describe, expect, test } from 'vitest'
 import { isShown } from '../../../../runtime/faults/text-mark.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { Venue } from '../rooms/venue.ts'
 import { job, time } from './guarded-app.ts'
 

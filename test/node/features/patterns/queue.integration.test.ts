@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineQueue, defineWorkflow, workflowResult } from '../../../../index.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { startTestNode } from '../../../../scenarios/testing/index.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { limits, mail, send, world } from './queued.ts'

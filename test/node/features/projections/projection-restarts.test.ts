@@ -1,7 +1,7 @@
 // Tests exactly-once application across stops and crashes.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { all, JournalFixture } from './journal-fixture.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
 import type { Projection } from '../../../../node/features/projections/projection.ts'

@@ -1,6 +1,6 @@
 // Tests event handling, checkpoints, failures and ownership of projections.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { positionWaitsMax } from '../../../../node/features/projections/position-waits.ts'
 import { projectionReadAheadMax } from '../../../../node/cluster/commit-feed/journal-reader.ts'
 import { passedMax, stopMsMax, turnEventsMax } from '../../../../node/features/projections/projection.ts'

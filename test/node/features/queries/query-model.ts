@@ -1,7 +1,7 @@
 // Applies generated writes to entities and to a map, and compares generated queries with a scan of that map.
 import { expect } from 'vitest'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { entityPath } from '../../../../runtime/entity-key.ts'
+import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 
 const long = 'x'.repeat(3_000)
 const texts = ['', 'a', 'A', 'ab', 'a\0', "a'; --", 'é', '\uffff', 'a\uffff', '😀', '1']

@@ -1,7 +1,7 @@
 // Under constant transfers, every sum over the accounts is 0: in one thread, with workers, and on three nodes with kills.
 import { expect, test, vi } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { outOfContext } from '../../../../runtime/context.ts'
+import { outOfContext } from '../../../../runtime/cell/context.ts'
 import { Lock } from '../../../../runtime/durable/transaction/lock.ts'
 import { EngineClient } from '../../../../node/features/sql/engine/engine-client.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'

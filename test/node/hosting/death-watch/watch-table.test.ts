@@ -1,7 +1,7 @@
 // Tests that each watcher is taken from the table once, by the exit that concerns it.
 import { expect, test } from 'vitest'
 import { WatchTable } from '../../../../node/hosting/death-watch/watch-table.ts'
-import { NEVER_EXISTED, STOPPED } from '../../../../runtime/lifecycle/exit.ts'
+import { NEVER_EXISTED, STOPPED } from '../../../../runtime/protocol/exit.ts'
 
 const ada = { path: 'ada' }
 const bob = { path: 'bob' }

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { absent, settling } from '../../../../runtime/cell-flags.ts'
+import { absent, settling } from '../../../../runtime/cell/cell-flags.ts'
 import { checkFifo } from '../../../../scenarios/testing/checkers/check-fifo.ts'
 import { checkOnce } from '../../../../scenarios/testing/checkers/check-once.ts'
 import { newScene, scribe } from './scribe.ts'

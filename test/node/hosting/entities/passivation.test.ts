@@ -4,7 +4,7 @@ import { startTestNode } from 'troupe/testing'
 import { clerk, diary, newDiary } from './clerk.ts'
 import type { TestNode } from 'troupe/testing'
 import type { Ref, RefOf } from 'troupe'
-import type { EventKind } from '../../../../runtime/diagnostics/event-log.ts'
+import type { EventKind } from '../../../../runtime/cell/diagnostics/event-log.ts'
 
 beforeEach(() => void newDiary())
 

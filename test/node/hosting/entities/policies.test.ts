@@ -1,7 +1,7 @@
 // Tests the pure passivation, sweep, capacity and cooldown policies.
 import { expect, test } from 'vitest'
 import { Fault } from 'troupe'
-import { failedExit, KILLED, STOPPED } from '../../../../runtime/lifecycle/exit.ts'
+import { failedExit, KILLED, STOPPED } from '../../../../runtime/protocol/exit.ts'
 import {
   cooldownMsMax,
   Cooldowns,

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { defineActor, startNode } from '../../../../index.ts'
 import { ManualClock, startTestNode } from '../../../../scenarios/testing/index.ts'
 import { MemoryJournal } from '../../../../node/journal/memory-journal.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 
 const rung: string[] = []
 

@@ -2,7 +2,7 @@
 import { defineActor } from 'troupe'
 import type { Ref, Self } from 'troupe'
 import type { LocalRef } from '../../../../runtime/messaging/ref.ts'
-import type { Cell } from '../../../../runtime/cell.ts'
+import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { HistoryEvent } from '../../../../scenarios/testing/history/history.ts'
 
 /** What a message makes its receiver do. */

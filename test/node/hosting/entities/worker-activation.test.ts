@@ -1,7 +1,7 @@
 // Entities that a worker's message activates: the calls that this takes, and what happens when it is interrupted.
 import { expect, test, vi } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { HandoffOutcomes } from '../../../../node/hosting/shard-handoff/handoff-outcomes.ts'
-import { NodeDirectory } from '../../../../node/hosting/threads/directory/node-directory.ts'
+import { NodeDirectory } from '../../../../node/hosting/directory/node-directory.ts'
 
 const handoff = { shard: 0, epoch: 5 }
 

@@ -1,7 +1,7 @@
 // The reasons for holding an entity are independent of each other.
 import { expect, test } from 'vitest'
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { endHold, hold } from '../../../../runtime/scheduling/hold.ts'
+import { endHold, hold } from '../../../../runtime/cell/hold.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { till } from '../../cluster/shutdown/shop.ts'
 

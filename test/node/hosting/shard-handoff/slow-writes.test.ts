@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
 import { handoffStopMsMax } from '../../../../node/hosting/shard-handoff/timings.ts'
-import { writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
-import { pause } from '../../../../runtime/scheduling/pause.ts'
+import { writerOf } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
 const meter = defineEntity('meter', {

@@ -4,7 +4,7 @@ import {
   LeakRecovery,
   leakingThread,
   leakPatienceMs,
-} from '../../../../node/hosting/threads/recovery/leak-recovery.ts'
+} from '../../../../node/hosting/thread-recovery/leak-recovery.ts'
 import { ManualClock } from '../../../../scenarios/testing/index.ts'
 
 const threadsOf = (...sizes: number[][]) =>

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { SharedLease, leasePollMs, enforceLease } from '../../../../node/hosting/threads/shared-lease.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import { notQueued, Scheduler } from '../../../../runtime/scheduling/scheduler.ts'
-import type { Runnable } from '../../../../runtime/scheduling/scheduler.ts'
+import { notQueued, Scheduler } from '../../../../runtime/cell/scheduler.ts'
+import type { Runnable } from '../../../../runtime/cell/scheduler.ts'
 
 test('the lease is invalid before it is granted and after it ends', () => {
   const word = new SharedLease()

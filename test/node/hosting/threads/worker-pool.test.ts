@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { WorkerPool, endMsMax, threadsMax } from '../../../../node/hosting/threads/worker-pool.ts'
 import { CommitFlags } from '../../../../node/hosting/root-moves/thread/commit-flags.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { MemoryThreads } from '../../../../scenarios/testing/memory-threads.ts'
 import { Runtime } from '../../../../runtime/runtime.ts'

@@ -3,7 +3,7 @@ import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import { Log } from '../../../../node/journal/log/log.ts'
 import type { Append } from '../../../../runtime/contracts/journal.ts'
 import type { DurableDisk } from '../../../../runtime/contracts/disk.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 import type { LogDeps } from '../../../../node/journal/log/log.ts'
 import type { StoredRecord } from '../../../../node/journal/log/stored-record.ts'
 

@@ -13,7 +13,7 @@ import {
   record,
   textOf,
 } from './log-rig.ts'
-import type { Fault } from '../../../../runtime/fault.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
 
 test('a record comes back with all its fields', async () => {
   const disk = new CrashDisk()

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 test('encodes keys and bytes alike without the Uint8Array methods that Node.js 24 lacks', () => {
   const root = new URL('../../../../', import.meta.url).href
   const script = `
-    const { entityPath, decodeKey } = await import('${root}runtime/entity-key.ts')
+    const { entityPath, decodeKey } = await import('${root}runtime/contracts/entity-key.ts')
     const { toExactJson, fromExactJson } = await import('${root}transports/codec/exact-json.ts')
     const { sortKey } = await import('${root}node/features/queries/plan/sort-key.ts')
     const paths = ['acme/x', '', 'ÿ?'.repeat(50) + 'a'].map((key) => entityPath({ name: 'e' }, key))

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { startNode } from 'troupe'
 import { expect, test } from 'vitest'
-import { coalesce } from '../../../../runtime/scheduling/coalesce.ts'
+import { coalesce } from '../../../../runtime/base/coalesce.ts'
 import {
   decodeMessage,
   encodeMessage,

@@ -1,7 +1,7 @@
 // A seeded council simulation with crashing disks, clock drift and an unreliable network.
 import { openCouncil } from '../../../../runtime/cluster/council/start-council.ts'
 import { RunningCouncil } from '../../../../runtime/cluster/council/running-council.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { CouncilChecker } from './council-checker.ts'

@@ -1,5 +1,5 @@
 // A minimal council for simulations: Raft without a log, replicating only the member list.
-import { invariant } from '../../../../runtime/invariant.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
 import type { Leadership } from '../../../../runtime/cluster/failure/removal-coordinator.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../../runtime/contracts/random.ts'

@@ -1,6 +1,6 @@
 // Rebuilds a model from change events alone and checks the cluster state against it.
 import { councilLevels } from '../../../../runtime/cluster/state/council-levels.ts'
-import { writerOf } from '../../../../runtime/cluster/state/replica-set.ts'
+import { writerOf } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { hosting } from '../../../../runtime/cluster/placement/hosting.ts'
 import type { Applied } from '../../../../runtime/cluster/state/cluster-state.ts'

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { preparedTimer } from '../../../../runtime/durable/transaction/protocol.ts'
+import { preparedTimer } from '../../../../runtime/protocol/transaction-messages.ts'
 
 const spec = {
   state: () => ({ lines: Array.from({ length: 300 }, (_, id) => ({ id, note: `Line ${id}` })) as any[] }),

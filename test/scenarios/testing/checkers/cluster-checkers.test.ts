@@ -6,7 +6,7 @@ import { checkSingle } from '../../../../scenarios/testing/checkers/check-single
 import { checkView } from '../../../../scenarios/testing/checkers/check-view.ts'
 import type { AccuracyEvent } from '../../../../scenarios/testing/checkers/check-accuracy.ts'
 import type { EndEvent } from '../../../../scenarios/testing/checkers/check-down-causes.ts'
-import type { ExitCause } from '../../../../runtime/lifecycle/exit.ts'
+import type { ExitCause } from '../../../../runtime/protocol/exit.ts'
 import type { HomeCause } from '../../../../runtime/cluster/state/change.ts'
 import type { SingleEvent } from '../../../../scenarios/testing/checkers/check-single.ts'
 import type { Verdict } from '../../../../scenarios/testing/checkers/verdict.ts'

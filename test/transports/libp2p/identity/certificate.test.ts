@@ -8,7 +8,7 @@ import {
   readCertificate,
 } from '../../../../transports/libp2p/identity/certificate-reader.ts'
 import { verifyLeaf } from '../../../../transports/libp2p/identity/verify-peer.ts'
-import { Fault } from '../../../../runtime/fault.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { check, TestCluster, testCluster } from './test-cluster.ts'
 
 const nowMs = Date.parse('2026-06-01T12:00:00Z')

@@ -14,7 +14,7 @@ import { listedDefault, listedMax, Scan } from '../../../framework/scan.ts'
 import { locatedAt, placedAt } from '../../../framework/dispatch/location.ts'
 import { homeOrAll } from '../../../framework/dispatch/routing.ts'
 import { defineCommand } from '../../../framework/define.ts'
-import type { ActorStatus, ActorView } from '../../../../../runtime/diagnostics/inspect.ts'
+import type { ActorStatus, ActorView } from '../../../../../runtime/cell/diagnostics/inspect.ts'
 import type { NodeResult, ThreadResult, Placed } from '../../../framework/dispatch/location.ts'
 import type { Command } from '../../../framework/define.ts'
 

@@ -1,11 +1,11 @@
 // mailbox: shows an actor's queued messages.
 import { actorAt } from '../../../framework/dispatch/actor-lookup.ts'
 import { count, optionOr, path } from '../../../framework/parameters.ts'
-import { unwrapped } from '../../../../../runtime/messaging/call-message.ts'
+import { unwrapped } from '../../../../../runtime/protocol/call-message.ts'
 import { defineCommand } from '../../../framework/define.ts'
-import type { Overflow } from '../../../../../runtime/actor.ts'
-import type { Envelope } from '../../../../../runtime/messaging/envelope.ts'
-import type { Plain } from '../../../../platform/plain.ts'
+import type { Overflow } from '../../../../../runtime/definitions/actor.ts'
+import type { Envelope } from '../../../../../runtime/protocol/envelope.ts'
+import type { Plain } from '../../../../platform/json/plain.ts'
 import type { ThreadContext } from '../../../framework/context.ts'
 import type { Command } from '../../../framework/define.ts'
 

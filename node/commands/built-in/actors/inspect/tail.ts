@@ -13,8 +13,8 @@ import {
   optional,
   path,
 } from '../../../framework/parameters.ts'
-import { eventKinds } from '../../../../../runtime/diagnostics/event-log.ts'
-import type { EventKind, LifecycleEvent } from '../../../../../runtime/diagnostics/event-log.ts'
+import { eventKinds } from '../../../../../runtime/cell/diagnostics/event-log.ts'
+import type { EventKind, LifecycleEvent } from '../../../../../runtime/cell/diagnostics/event-log.ts'
 import type { EventView } from '../../../framework/format/event-view.ts'
 import type { ThreadContext } from '../../../framework/context.ts'
 import { placedAt } from '../../../framework/dispatch/location.ts'

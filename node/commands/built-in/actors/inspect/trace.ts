@@ -5,7 +5,7 @@ import { clockText } from '../../../framework/timestamps.ts'
 import { count, duration, optionOr, path } from '../../../framework/parameters.ts'
 import { defineCommand } from '../../../framework/define.ts'
 import { interleaved } from '../../../framework/dispatch/interleave.ts'
-import type { TraceStep } from '../../../../../runtime/diagnostics/trace.ts'
+import type { TraceStep } from '../../../../../runtime/cell/diagnostics/trace.ts'
 import type { ThreadContext } from '../../../framework/context.ts'
 import type { Command } from '../../../framework/define.ts'
 

@@ -1,7 +1,7 @@
 // `troupe cluster recover`: restarts a cluster from one survivor after most voters are lost for good.
 import { cp } from 'node:fs/promises'
 import { escapeText } from '../../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { flag, option, repeated, text } from '../../../framework/parameters.ts'
 import { keyOptions, openAddressBook } from '../../../framework/trust-context.ts'
 import { pairLines } from '../../../framework/format/pairs.ts'

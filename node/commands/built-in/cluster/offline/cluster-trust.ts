@@ -17,7 +17,7 @@ import {
   text,
 } from '../../../framework/parameters.ts'
 import { escapeText } from '../../../../../runtime/faults/escape.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import {
   foundCluster,
   joinCluster,

@@ -1,6 +1,6 @@
 // What the commands on a node's cluster folder have in common.
 import { resolve } from 'node:path'
-import { unlessAborted } from '../../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../../runtime/time/timeout.ts'
 import { file, option } from '../../../framework/parameters.ts'
 import { systemTrustContext } from '../../../framework/trust-context.ts'
 import type { Parameters } from '../../../framework/parameters.ts'

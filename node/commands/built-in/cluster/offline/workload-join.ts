@@ -4,8 +4,8 @@ import http from 'node:http'
 import https from 'node:https'
 import { json } from 'node:stream/consumers'
 import { proxySettings } from '../../../../../transports/libp2p/websocket/proxy-settings.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
-import type { FaultRecord } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
+import type { FaultRecord } from '../../../../../runtime/faults/fault.ts'
 
 /** @throws {Fault} `address-invalid` `service-unreachable`, or the service's refusal */
 export async function joinTokenFor(jwt: string, service: string): Promise<string> {

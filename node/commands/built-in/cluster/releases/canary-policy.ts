@@ -3,13 +3,13 @@ import {
   addHistogram,
   emptyHistogram,
   latencyQuantile,
-} from '../../../../../runtime/diagnostics/handler-latency.ts'
-import { otherName } from '../../../../../runtime/diagnostics/operations.ts'
-import { isRegression } from '../../../../../runtime/diagnostics/regression.ts'
-import { isAbnormal } from '../../../../../runtime/lifecycle/exit.ts'
-import type { Tally } from '../../../../../runtime/diagnostics/accounting.ts'
-import type { LatencyHistogram } from '../../../../../runtime/diagnostics/handler-latency.ts'
-import type { Exit } from '../../../../../runtime/lifecycle/exit.ts'
+} from '../../../../../runtime/cell/diagnostics/handler-latency.ts'
+import { otherName } from '../../../../../runtime/cell/diagnostics/operations.ts'
+import { isRegression } from '../../../../../runtime/cell/diagnostics/regression.ts'
+import { isAbnormal } from '../../../../../runtime/protocol/exit.ts'
+import type { Tally } from '../../../../../runtime/cell/diagnostics/accounting.ts'
+import type { LatencyHistogram } from '../../../../../runtime/cell/diagnostics/handler-latency.ts'
+import type { Exit } from '../../../../../runtime/protocol/exit.ts'
 import type { OperationStatistics } from '../../../admin/statistics/statistics.ts'
 import type { RootTally } from '../../../admin/probes/message-counts.ts'
 

@@ -1,6 +1,6 @@
 // cluster finalize: raises the format level once every node runs this release.
-import { Fault } from '../../../../../runtime/fault.ts'
-import { newestFormatLevel } from '../../../../../runtime/format-level.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
+import { newestFormatLevel } from '../../../../../runtime/contracts/format-level.ts'
 import { voterIdOf } from '../../../../cluster/consensus/voter-id.ts'
 import { levelOf } from '../../../../cluster/releases/troupe-upgrade.ts'
 import { defineCommand } from '../../../framework/define.ts'

@@ -3,10 +3,10 @@ import { requireCluster } from '../../../framework/require-cluster.ts'
 import { definition, flag, option, text } from '../../../framework/parameters.ts'
 import { dryRunMoves } from '../../placement/dry-run.ts'
 import { executeMoves } from '../../placement/node-moves.ts'
-import { unlessAborted } from '../../../../../runtime/scheduling/timeout.ts'
+import { unlessAborted } from '../../../../../runtime/time/timeout.ts'
 import { planUpgrade } from '../../../../../runtime/cluster/placement/upgrade-plan.ts'
 import { definitionName } from '../../../../../runtime/cluster/placement/hosting.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import {
   isOnlyOlderHosted,
   planShardShifts,

@@ -1,7 +1,7 @@
 // Reports why a node's shards cannot return to older code, without changing them.
 import { typesIn } from '../../../../../runtime/cluster/placement/shard-hosts.ts'
 import { groupOf } from '../../../../../runtime/cluster/placement/shard-of.ts'
-import { writerOf } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { writerOf } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { checkChildren } from '../../../../hosting/shard-handoff/newer-children.ts'
 import type { NodeQuery } from '../../../admin/statistics/node-query.ts'
 

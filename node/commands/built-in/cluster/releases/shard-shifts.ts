@@ -1,6 +1,6 @@
 // Carries out shifts of shards between releases, a batch at a time, and reports how far they got.
-import { writerOf } from '../../../../../runtime/cluster/state/replica-set.ts'
-import { pause } from '../../../../../runtime/scheduling/pause.ts'
+import { writerOf } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
+import { pause } from '../../../../../runtime/time/pause.ts'
 import { queryNodes } from '../../../admin/statistics/node-query.ts'
 import { nodeRollbackCheck } from './rollback-check.ts'
 import { irreversibleTypes } from './reversible-types.ts'

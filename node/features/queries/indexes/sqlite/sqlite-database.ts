@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { closed } from '../../../../journal/append-faults.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { ownTablesPolicy } from '../index-policy.ts'
 import { integerTallies } from './sqlite-sums.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
-import { Mutex } from '../../../../../runtime/scheduling/mutex.ts'
+import { Mutex } from '../../../../../runtime/base/mutex.ts'
 import type {
   Change,
   ChangePage,

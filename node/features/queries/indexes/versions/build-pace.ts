@@ -1,6 +1,6 @@
 // Gives a node's queries priority over its index builds, with which they share the main thread and SQLite's thread.
 // While there are queries, a build works in short steps, and lets the running queries finish before each.
-import { within } from '../../../../../runtime/scheduling/timeout.ts'
+import { within } from '../../../../../runtime/time/timeout.ts'
 import type { Clock } from '../../../../../runtime/contracts/clock.ts'
 
 /** Long steps are cheaper, so builds return to them after this time without a query. */

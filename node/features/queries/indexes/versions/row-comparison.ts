@@ -1,10 +1,10 @@
 // Compares the rows of a table with what this release computes. A signature cannot show a changed constant or helper.
 import { payloadDigest } from '../../../../../runtime/durable/keys/digest.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { itemsOf } from '../../plan/index-items.ts'
 import { decodeFields, encodeFields } from '../row-data.ts'
 import { computeFields, UnreplicatedError } from '../stored-states.ts'
-import type { ActorDefinition } from '../../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../../runtime/definitions/definition.ts'
 import type { CommitCodec } from '../../../../../runtime/contracts/commit.ts'
 import type { IndexTable, StoredRow } from '../index-table.ts'
 import type { ComputedFields, IndexStore } from '../stored-states.ts'

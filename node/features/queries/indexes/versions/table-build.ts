@@ -3,7 +3,7 @@
 // and the nodes of a shared store divide it among themselves.
 import { notesOf, saveNote } from '../index-catalog.ts'
 import { keyOf, replayedAtOnce } from '../stored-states.ts'
-import type { ActorDefinition } from '../../../../../runtime/definition.ts'
+import type { ActorDefinition } from '../../../../../runtime/definitions/definition.ts'
 import type { IndexStore } from '../stored-states.ts'
 import type { BuildPace } from './build-pace.ts'
 import type { DirtyRow, IndexTable } from '../index-table.ts'

@@ -1,7 +1,7 @@
 // What the operations of a WebSocket have in common, and what their session offers them.
 import { Cancellation } from '../cancellation.ts'
 import { DeliveryGuard } from '../../live/delivery-guard.ts'
-import type { Fault } from '../../../../../runtime/fault.ts'
+import type { Fault } from '../../../../../runtime/faults/fault.ts'
 import type { Caller } from '../../../../commands/framework/access.ts'
 import type { Codec } from '../../../../client/protocol.ts'
 import type { HttpContext } from '../../http-context.ts'

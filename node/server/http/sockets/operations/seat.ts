@@ -1,7 +1,7 @@
 // Serves the frame `presence`: a watch of a room's members, which also gives its client a seat there.
 import { receiverOf } from '../../client-message.ts'
 import { WatchOperation } from './watch.ts'
-import type { Fault } from '../../../../../runtime/fault.ts'
+import type { Fault } from '../../../../../runtime/faults/fault.ts'
 import type { Caller } from '../../../../commands/framework/access.ts'
 import type { JsonObject } from '../../json.ts'
 import type { LiveChannel } from '../../live/live-gateway.ts'

@@ -1,5 +1,5 @@
 // Serves the frames `watch`, `watch-query`, `watch-read` and `events`, as a channel of the live gateway.
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { watchWindow } from '../../../../client/protocol.ts'
 import { readName } from '../../client-message.ts'
 import { asObject } from '../../json.ts'

@@ -1,7 +1,7 @@
 // Chooses the SDK's provider of a backup's credentials by the variables that the operator has set.
 // The SDK's default chain is not used alone, because it ends at the instance metadata service without being asked to.
 import { readFile } from 'node:fs/promises'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { refusalOf } from '../../../../platform/s3/failures.ts'
 import type { S3Settings } from '../../../../platform/s3/connection.ts'
 

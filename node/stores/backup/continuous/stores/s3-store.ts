@@ -1,5 +1,5 @@
 // Keeps a backup's objects below a prefix in S3 or a compatible store.
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { loadS3 } from '../../../../platform/s3/load.ts'
 import { credentialsFrom } from './s3-credentials.ts'
 import { joinPages } from './contract.ts'

@@ -1,7 +1,7 @@
 // A restart costs what changed: counts of visited entities and of copies, in simulated time.
 import { holdFindings } from '../../../../../node/service/doctor/cluster-checks.ts'
 import { expect, test } from 'vitest'
-import { placementHoldMs } from '../../../../../runtime/cluster/state/held-placement.ts'
+import { placementHoldMs } from '../../../../../runtime/cluster/state/replicas/held-placement.ts'
 import { restoreState, snapshotState } from '../../../../../runtime/cluster/state/state-snapshot.ts'
 import { StockedCluster } from '../in-sync/stocked-cluster.ts'
 

@@ -4,7 +4,7 @@ import { account } from '../account.ts'
 import { asker } from '../asker.ts'
 import { clusterShrink } from '../../../../../node/commands/built-in/cluster/cluster-shrink.ts'
 import { ClusterDesks } from '../../../console/fixtures/cluster-console.ts'
-import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { teller } from '../teller.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 

@@ -21,7 +21,7 @@ import { writeJoinRequest } from '../../../../../node/cluster/trust/join/join-re
 import { readJoinResponse } from '../../../../../node/cluster/trust/join/join-response.ts'
 import { ManualClock } from '../../../../../scenarios/testing/manual-clock.ts'
 import { askOf, binding, TrustFixture } from '../trust-fixture.ts'
-import type { Fault } from '../../../../../runtime/fault.ts'
+import type { Fault } from '../../../../../runtime/faults/fault.ts'
 import type { Trust } from '../../../../../node/cluster/trust/trust.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })

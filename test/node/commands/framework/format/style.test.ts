@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { Style } from '../../../../../node/commands/framework/format/style.ts'
 import { timeText } from '../../../../../node/commands/framework/format/units.ts'
-import { actorStatuses } from '../../../../../runtime/diagnostics/inspect.ts'
+import { actorStatuses } from '../../../../../runtime/cell/diagnostics/inspect.ts'
 import type { StyleOptions } from '../../../../../node/commands/framework/format/style.ts'
 
 const style = (given: Partial<StyleOptions>): Style => new Style({ env: {}, isTerminal: true, ...given })

@@ -4,7 +4,7 @@ import json5 from 'json5'
 import { expect, test } from 'vitest'
 import { Style } from '../../../../../node/commands/framework/format/style.ts'
 import { valueLine, valueText } from '../../../../../node/commands/framework/format/value.ts'
-import type { Plain } from '../../../../../node/platform/plain.ts'
+import type { Plain } from '../../../../../node/platform/json/plain.ts'
 
 const style = new Style({ env: { LANG: 'C.UTF-8' }, isTerminal: false })
 const ascii = new Style({ env: {}, isTerminal: false })

@@ -15,7 +15,7 @@ import { SharedReads } from '../../../../../node/features/queries/backends/share
 import { SqliteDatabase } from '../../../../../node/features/queries/indexes/sqlite/sqlite-database.ts'
 import { SystemFile } from '../../../../../node/platform/system/system-file.ts'
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { CardModel, clientOf } from './card-model.ts'
 import { app, card, logged } from './cards-app.ts'
 

@@ -10,7 +10,7 @@ import { encodeFields } from '../../../../../node/features/queries/indexes/row-d
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
 import { card } from './cards-app.ts'
 import { RowBudget } from '../../../../../node/features/queries/cache/row-budget.ts'
-import { CachePool } from '../../../../../node/platform/cache-pool.ts'
+import { CachePool } from '../../../../../node/platform/memory/cache-pool.ts'
 
 const codec = new BodyCodec(() => expect.unreachable())
 

@@ -2,7 +2,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
 import { planQuery } from '../../../../../node/features/queries/plan/query-plan.ts'
-import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { journalOf, keys, ShelfCluster } from './shelf-cluster.ts'
 
 const [path, key] = ['rack/r-0', 'r-0']

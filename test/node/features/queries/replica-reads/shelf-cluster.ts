@@ -1,7 +1,7 @@
 // Three simulated nodes with the entities of the simulator's reads.
 import { expect, onTestFinished, vi } from 'vitest'
 import { liveHubOf } from '../../../../../node/features/live-views/live-hub.ts'
-import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { refAt } from '../../../../../runtime/messaging/ref.ts'
 import { diskHook } from '../../../../../scenarios/sim/disk-faults.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'

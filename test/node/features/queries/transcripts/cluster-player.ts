@@ -1,6 +1,6 @@
 // Plays events on one entity of three simulated nodes. A is its first owner, B is A's mirror, and C has no copy.
 import { vi } from 'vitest'
-import { shardKey } from '../../../../../runtime/cluster/state/replica-set.ts'
+import { shardKey } from '../../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { journalOf, ShelfCluster } from '../replica-reads/shelf-cluster.ts'
 import type { Player } from './transcript.ts'
 

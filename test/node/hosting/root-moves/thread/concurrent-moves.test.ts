@@ -1,6 +1,6 @@
 // Tests ordering on real threads while senders and receivers move.
 import { expect, test } from 'vitest'
-import { Fault } from '../../../../../runtime/fault.ts'
+import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { seededRandom } from '../../../../../runtime/contracts/random.ts'
 import { startNode } from '../../../../../node/start-node.ts'
 import { shooter, target } from '../../threads/fixtures/ordering-actors.ts'

@@ -4,10 +4,10 @@ import {
   compareOperations,
   hasRootFailed,
 } from '../../../../../../node/commands/built-in/cluster/releases/canary-policy.ts'
-import { failedExit, KILLED, NODE_LOST, STOPPED } from '../../../../../../runtime/lifecycle/exit.ts'
-import { Fault } from '../../../../../../runtime/fault.ts'
-import { emptyCounts } from '../../../../../../runtime/diagnostics/operations.ts'
-import { addDuration } from '../../../../../../runtime/diagnostics/handler-latency.ts'
+import { failedExit, KILLED, NODE_LOST, STOPPED } from '../../../../../../runtime/protocol/exit.ts'
+import { Fault } from '../../../../../../runtime/faults/fault.ts'
+import { emptyCounts } from '../../../../../../runtime/cell/diagnostics/operations.ts'
+import { addDuration } from '../../../../../../runtime/cell/diagnostics/handler-latency.ts'
 
 type Counts = readonly [good: number, failed: number, restarts?: number]
 

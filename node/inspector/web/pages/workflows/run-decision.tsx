@@ -1,0 +1,80 @@
+// The form in which an operator says what has become of a step.
+import { useState } from 'react'
+import { call, Card, Facts, Field, Form, parseJson, toast } from '../../index.ts'
+import { outcomeText } from '../../../../commands/built-in/workflows/outcome-text.ts'
+import type { Acted, Decision } from '../../../../commands/built-in/workflows/actions.ts'
+import type { ReactNode } from 'react'
+
+type Answer = 'effect' | 'none' | 'again'
+
+const choices: Readonly<Record<Decision['kind'], Readonly<Partial<Record<Answer, string>>>>> = {
+  undoable: {
+    effect: 'It took effect: undo it and the earlier steps',
+    none: 'It did not take effect: undo the earlier steps',
+    again: 'Try it again with the same key, and go on',
+  },
+  lasting: {
+    effect: 'It took effect: go on with the run',
+    none: 'It did not take effect: undo the earlier steps',
+    again: 'Try it again with the same key, and go on',
+  },
+  late: { again: 'Complete the run after all', none: 'Keep its effect, and undo the earlier steps' },
+  unrecorded: { effect: 'Go on with this result', again: 'Run it again with the same key' },
+}
+
+/** A step that has taken effect and cannot be undone leaves no way to keep a cancellation whole. */
+const choicesIfCancelled: Readonly<Partial<Record<Answer, string>>> = {
+  effect: 'It took effect: withdraw the cancellation, and run the remaining steps',
+  none: 'Keep the cancellation: undo the earlier steps, whatever this one did',
+}
+
+const questions: Readonly<Record<Decision['kind'], string>> = {
+  undoable: 'Did the step take effect?',
+  lasting: 'Did the step take effect?',
+  late: 'The step has succeeded after the cancellation',
+  unrecorded: 'The step took effect, but its result is missing',
+}
+
+export function RunDecision({
+  run,
+  decision,
+  isCancelled,
+}: {
+  run: string
+  decision: Decision
+  isCancelled: boolean
+}): ReactNode {
+  const { step, idempotencyKey, kind, mayRetry } = decision
+  const [answer, setAnswer] = useState('')
+  const options = Object.entries(isCancelled && kind === 'lasting' ? choicesIfCancelled : choices[kind])
+    .filter(([value]) => value !== 'again' || mayRetry || kind === 'unrecorded')
+    .map(([value, label]) => ({ value, label }))
+  const decide = async ({ result = '' }: { result?: string }): Promise<void> => {
+    const command = answer === 'again' && kind !== 'unrecorded' ? 'workflow retry' : 'workflow resume'
+    const input =
+      answer === 'effect' ? { result: parseJson(result) ?? null } : answer === 'none' && { forget: true }
+    toast(outcomeText(await call<Acted>(command, { run, ...input })))
+  }
+  return (
+    <Card title={questions[kind]}>
+      <Facts items={{ Step: step, 'Idempotency key': <code>{idempotencyKey}</code> }} />
+      <p className="muted">If the step passes this key to a provider, look it up there.</p>
+      <Form submit="Decide" requires="operate" onSubmit={decide}>
+        <Field
+          label="Outcome"
+          required
+          options={[{ value: '', label: 'Choose…' }, ...options]}
+          value={answer}
+          onChange={setAnswer}
+        />
+        {answer === 'effect' && (
+          <Field
+            label="Result"
+            name="result"
+            hint="What the step would have returned, as JSON. Empty means null."
+          />
+        )}
+      </Form>
+    </Card>
+  )
+}
