@@ -39,7 +39,15 @@ import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './protocol/volatile-effect.ts'
 import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './definitions/handler-api.ts'
 import type { Metadata } from './protocol/call-message.ts'
-import type { Log, NodeAccess, Ref, Self, SpawnOptions, StartOptions, TimerOptions } from './definitions/actor.ts'
+import type {
+  Log,
+  NodeAccess,
+  Ref,
+  Self,
+  SpawnOptions,
+  StartOptions,
+  TimerOptions,
+} from './definitions/actor.ts'
 import type { TaskBody } from './cell/observer.ts'
 import type { Cell } from './cell/cell.ts'
 import type { TimerMessage, TimerSchedule } from './handlers/actor-timer.ts'

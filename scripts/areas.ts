@@ -14,7 +14,7 @@ const areas: readonly (readonly [title: string, paths: RegExp])[] = [
   ],
   [
     'Threads and migration',
-    /^runtime\/migration\/|^node\/hosting\/(root-moves|threads)\/|^node\/cluster\/moves\//,
+    /^runtime\/migration\/|^node\/hosting\/(root-moves\/|threads\/|directory\/|thread-(placement|recovery)\/|[^/]+$)|^node\/cluster\/moves\//,
   ],
   ['Certificates and joining', /^node\/cluster\/(trust|security)\//],
   ['Cluster', /^(runtime|node)\/cluster[/-]/],

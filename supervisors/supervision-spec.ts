@@ -1,5 +1,10 @@
 // Validates supervision and child specs and applies their defaults.
-import type { ChildOptions, ChildSpec, RestartType, SupervisionSpec } from '../runtime/definitions/supervision.ts'
+import type {
+  ChildOptions,
+  ChildSpec,
+  RestartType,
+  SupervisionSpec,
+} from '../runtime/definitions/supervision.ts'
 import { backoff, delayMsMax } from './backoff.ts'
 import { budgetDefaults } from './budget.ts'
 import { directiveRules } from './directive.ts'

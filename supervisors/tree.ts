@@ -19,7 +19,12 @@ import type { Cell, Supervision } from '../runtime/cell/cell.ts'
 import type { ActorDefinition } from '../runtime/definitions/definition.ts'
 import type { Exit } from '../runtime/protocol/exit.ts'
 import type { Fault } from '../runtime/faults/fault.ts'
-import type { ChildSpec, Directive, RespawnOptions, SupervisionSpec } from '../runtime/definitions/supervision.ts'
+import type {
+  ChildSpec,
+  Directive,
+  RespawnOptions,
+  SupervisionSpec,
+} from '../runtime/definitions/supervision.ts'
 
 /** A definition's specs, checked once. */
 interface Specs {

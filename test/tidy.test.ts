@@ -1,7 +1,9 @@
 // Checks the source against the architecture rules, and that each rule detects a violation.
+import { posix } from 'node:path'
 import { expect, test } from 'vitest'
 import { readSources, SourceFile } from '../scripts/source-tree.ts'
-import { appBorders, cycles, determinism, isInLayer, layers, nodeLayers } from './tidy/rules.ts'
+import { appBorders, cycles, determinism, layers } from './tidy/rules.ts'
+import { isInLayer, kernel, namingHigherTypes, pictures } from './tidy/pictures.ts'
 
 const sources = readSources()
 const rules = { layers, appBorders, cycles, determinism }
@@ -11,13 +13,31 @@ test.each(Object.entries(rules))('the source keeps the rule: %s', (_, rule) => {
   expect(rule(sources)).toEqual([])
 })
 
-test('the picture of the layers names only what exists', () => {
-  expect(nodeLayers.flat().filter((name) => !sources.some(({ path }) => isInLayer(path, name)))).toEqual([])
+test('the pictures of the layers name only what exists', () => {
+  const names = pictures.flatMap((picture) => picture.layers.flat())
+  expect(names.filter((name) => !sources.some(({ path }) => isInLayer(path, name)))).toEqual([])
+})
+
+test('the list of the files that name higher types has no file that has stopped doing so', () => {
+  const naming = sources.filter(({ path, imports }) => imports.some((one) => kernel.goesUp(path, one)))
+  expect(naming.map(({ path }) => path)).toEqual(namingHigherTypes)
+})
+
+test('no source folder has more than 25 files', () => {
+  const folders = Map.groupBy(sources, ({ path }) => posix.dirname(path))
+  expect([...folders.keys()].filter((folder) => folders.get(folder)!.length > 25)).toEqual([])
 })
 
 test.each([
-  ['layers', 'runtime/a.ts', `import type { Node } from '../node/node.ts'`],
-  ['layers', 'runtime/a.ts', `await import('./cluster/b.ts')`],
+  ['layers', 'runtime/loose.ts', ''],
+  ['layers', 'runtime/messaging/a.ts', `import '../durable/b.ts'`],
+  ['layers', 'runtime/cell/a.ts', `import type { Turn } from '../turn/b.ts'`],
+  ['layers', 'runtime/cell/cell.ts', `import { takeTurn } from '../turn/b.ts'`],
+  ['layers', 'node/cluster/mirrors/a.ts', `import '../moves/b.ts'`],
+  ['layers', 'node/cluster/unranked/a.ts', ''],
+  ['layers', 'node/hosting/threads/a.ts', `import '../entities/b.ts'`],
+  ['layers', 'runtime/base/a.ts', `import type { Node } from '../../node/node.ts'`],
+  ['layers', 'runtime/runtime.ts', `await import('./cluster/b.ts')`],
   ['layers', 'supervisors/a.ts', `import '../transports/b.ts'`],
   ['layers', 'node/cli/a.ts', `import 'troupe'`],
   ['layers', 'node/cli/a.ts', `import '../../test/b.ts'`],

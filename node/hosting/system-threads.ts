@@ -69,7 +69,7 @@ export interface SystemThreadsOptions {
 
 // The entry is next to this file in both the sources and the build.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-const entry = new URL(`../../thread-entry.${extension}`, import.meta.url)
+const entry = new URL(`../thread-entry.${extension}`, import.meta.url)
 
 /**
  * The real Threads. A thread keeps the process alive until it is terminated or lost. What its code writes to the console comes out at the

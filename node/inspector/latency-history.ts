@@ -1,5 +1,9 @@
 // Turns the nodes' cumulative latency histograms into a history of the whole cluster.
-import { addHistogram, emptyHistogram, latencyQuantile } from '../../runtime/cell/diagnostics/handler-latency.ts'
+import {
+  addHistogram,
+  emptyHistogram,
+  latencyQuantile,
+} from '../../runtime/cell/diagnostics/handler-latency.ts'
 import type { LatencyHistogram } from '../../runtime/cell/diagnostics/handler-latency.ts'
 import type { NodeLatencies } from '../commands/admin/statistics/statistics.ts'
 import { LastReadings } from './last-readings.ts'

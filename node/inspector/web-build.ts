@@ -12,7 +12,7 @@ import { Fault } from '../../runtime/faults/fault.ts'
 const sources = [
   'node/{inspector,client}/**/*.*',
   'actors/**/*.{ts,tsx,css,svg,json}',
-  'runtime/*.ts',
+  'runtime/{base,faults,contracts,protocol,definitions}/**/*.ts',
   'node/commands/**/*.ts',
   'package-lock.json',
 ]

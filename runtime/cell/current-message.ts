@@ -34,4 +34,3 @@ export function checkWritable(cell: Cell, attempt: string): void {
     },
   )
 }
-

@@ -19,4 +19,3 @@ export function requestStop(cell: Cell): void {
   cell.flags |= closed
   cell.wake()
 }
-

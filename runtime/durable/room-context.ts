@@ -52,4 +52,3 @@ export interface RoomContext extends Omit<RoomSelf, 'connection'> {
   /** The message that takes the transient state to a shard's new owner. */
   handover(): Message | undefined
 }
-

@@ -38,4 +38,3 @@ export async function callNode(host: Host, request: NodeRequest): Promise<unknow
     return await servicesOf(host).call(request)
   })
 }
-

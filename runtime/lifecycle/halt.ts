@@ -1,5 +1,14 @@
 // Ends an incarnation within its shutdown timeout: awaits the handler, stops the children, then runs the hook.
-import { busy, down, ended, halting, resourcesClosed, starting, stashing, working } from '../cell/cell-flags.ts'
+import {
+  busy,
+  down,
+  ended,
+  halting,
+  resourcesClosed,
+  starting,
+  stashing,
+  working,
+} from '../cell/cell-flags.ts'
 import { asOwner } from '../cell/context.ts'
 import { releaseDurableContext } from '../durable/durable-context.ts'
 import { lockedName } from '../protocol/transaction-messages.ts'

@@ -1,7 +1,14 @@
 // The caller's side of cancellable asks and streams.
 import { toHex } from '../base/bytes/text-encodings.ts'
 import { Fault } from '../faults/fault.ts'
-import { callName, cancelledFault, cancelName, isWindow, pullName, streamWindowMax } from '../protocol/call-message.ts'
+import {
+  callName,
+  cancelledFault,
+  cancelName,
+  isWindow,
+  pullName,
+  streamWindowMax,
+} from '../protocol/call-message.ts'
 import type { Operation } from '../cell/diagnostics/operations.ts'
 import type { CancelSignal } from '../contracts/cancel-signal.ts'
 import type { Random } from '../contracts/random.ts'

@@ -41,7 +41,14 @@ import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
 import { runningResource } from '../cell/resources/resource-owner.ts'
 import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from '../protocol/call-message.ts'
-import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../definitions/actor.ts'
+import type {
+  AskOptions,
+  MessageOptions,
+  OfferOptions,
+  Ref,
+  StreamOptions,
+  TellOptions,
+} from '../definitions/actor.ts'
 import type { NextKey } from '../cell/context.ts'
 import type { Host } from '../cell/cell.ts'
 import type { Addressable } from '../protocol/envelope.ts'

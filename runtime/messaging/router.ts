@@ -17,7 +17,14 @@ import { copyOfReply } from './copy-reply.ts'
 import { unsentReply } from '../protocol/late-fault.ts'
 import { Fault } from '../faults/fault.ts'
 import { notQueued } from '../cell/scheduler.ts'
-import { accessCheckIn, callName, isControl, messageName, taskName, withHeader } from '../protocol/call-message.ts'
+import {
+  accessCheckIn,
+  callName,
+  isControl,
+  messageName,
+  taskName,
+  withHeader,
+} from '../protocol/call-message.ts'
 import { reliableName } from '../protocol/system-messages.ts'
 import { asDelivered } from './delivered-value.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'

@@ -1,7 +1,15 @@
 // Rebuilds a captured subtree in this runtime, paused.
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell/cell.ts'
-import { closed, down, ended, paused, remotelySupervised, resourcesClosed, suspended } from '../cell/cell-flags.ts'
+import {
+  closed,
+  down,
+  ended,
+  paused,
+  remotelySupervised,
+  resourcesClosed,
+  suspended,
+} from '../cell/cell-flags.ts'
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../faults/fault.ts'
 import { runHook } from '../cell/hook.ts'

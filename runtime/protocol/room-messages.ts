@@ -11,4 +11,3 @@ export function isConnectionTimer({ key }: { readonly key: string }): boolean {
 
 /** Begins the `holder` of the lock that precedes an erasure. */
 export const erasingHolder = 'erase on'
-

@@ -29,12 +29,7 @@ import { addToStash } from '../messaging/stash.ts'
 import { isThenable, whenSettled } from '../base/thenable.ts'
 import { callName, parseCall, taskName } from '../protocol/call-message.ts'
 import { CallEnvelope, Envelope, toQueued } from '../protocol/envelope.ts'
-import {
-  dispatchReserved,
-  handleQueuedControls,
-  takeQueuedReads,
-  takeQueuedRepeats,
-} from './dispatch.ts'
+import { dispatchReserved, handleQueuedControls, takeQueuedReads, takeQueuedRepeats } from './dispatch.ts'
 import { noteStarted } from '../durable/keys/ask-order.ts'
 import { invoke } from '../handlers/invoke.ts'
 import { runReadOnly } from '../handlers/read-only.ts'

@@ -1,7 +1,8 @@
 // Architecture rules: layers, the borders of apps, import cycles and determinism. Each returns its violations as `path:line: problem`.
 import { readdirSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { join } from 'node:path'
 import { literalOf, readText, root } from '../../scripts/source-tree.ts'
+import { pictures } from './pictures.ts'
 import type { Import, SourceFile } from '../../scripts/source-tree.ts'
 
 const topLayers = [
@@ -13,23 +14,6 @@ const topLayers = [
   'scenarios',
   'troupe.ts',
 ]
-/** The picture of the architecture page is the list of layers, so it cannot fall behind. Its first column has the names. */
-const [, picture = ''] = /## The layers of `node\/`.*?```text\n(.*?)```/s.exec(
-  readText('docs/internals/architecture.md'),
-)!
-/** Lowest first. Each layer may import only from itself and the layers before it. */
-export const nodeLayers: readonly (readonly string[])[] = picture
-  .trimEnd()
-  .split('\n')
-  .map((line) => line.trim().split(/ {2,}/)[0]!.split(' '))
-  .toReversed()
-
-export const isInLayer = (path: string, name: string): boolean =>
-  name.endsWith('/') ? path.startsWith(`node/${name}`) : posix.matchesGlob(path, `node/${name}`)
-
-const nodeRank = (path: string) =>
-  nodeLayers.findIndex((names) => names.some((name) => isInLayer(path, name)))
-
 const rank = (order: string[], name = '') => order.findIndex((names) => names.split(' ').includes(name))
 
 const queryFolder = 'node/features/queries/'
@@ -47,10 +31,10 @@ function queryLayerProblem(path: string, target: string): string | undefined {
   return isOpen && !path.startsWith('node/features/changes/') ? undefined : 'the import reaches into queries/'
 }
 
-/** Type imports and lazy imports count like any other. */
+/** Lazy imports count like any other, and so do type imports unless a picture allows them. */
 export function layers(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
-    if (file.path.startsWith('node/') && nodeRank(file.path) < 0)
+    if (pictures.some((one) => file.path.startsWith(one.folder) && one.rankOf(file.path) < 0))
       return [`${file.path}:1: it is in no layer of docs/internals/architecture.md`]
     return file.imports.flatMap((one) => {
       const problem = layerProblem(file.path, one)
@@ -59,7 +43,8 @@ export function layers(files: readonly SourceFile[]): string[] {
   })
 }
 
-function layerProblem(path: string, { target, specifier }: Import): string | undefined {
+function layerProblem(path: string, one: Import): string | undefined {
+  const { target, specifier } = one
   if (target === undefined) return undefined
   const [from, to] = [path.split('/'), target.split('/')]
   if (from[0] !== to[0]) {
@@ -72,8 +57,8 @@ function layerProblem(path: string, { target, specifier }: Import): string | und
   const isCommitStatus = /\/commit-status\/(?!commit-reads\.ts)/.test(target)
   if (isCommitStatus && !path.startsWith('node/cluster/mirrors/'))
     return 'the import bypasses commit-reads.ts'
-  const goesUp = from[0] === 'node' && nodeRank(target) > nodeRank(path)
-  return goesUp ? 'the import goes up inside node/' : queryLayerProblem(path, target)
+  const broken = pictures.find((picture) => picture.forbids(path, one))
+  return broken === undefined ? queryLayerProblem(path, target) : `the import goes up inside ${broken.folder}`
 }
 
 /** The files through which an app may import another one. */

@@ -2,7 +2,8 @@
 import { definePeerCall } from '../peer-calls/peer-call.ts'
 import { parseListing } from './catch-up/stream-listing.ts'
 import { parseHandoffNotes } from './commit-status/handoff-notes.ts'
-import { textInput } from '../../hosting/thread-rpc/rpc-table.ts'
+import { textInput, textsInput } from '../../hosting/thread-rpc/rpc-table.ts'
+import type { ReplicaVersion } from './resume-point.ts'
 import type { PeerCall } from '../peer-calls/peer-call.ts'
 import type { Listing, StreamPage } from './catch-up/stream-listing.ts'
 import type { HandoffNote } from './commit-status/shard-status.ts'
@@ -33,3 +34,13 @@ export const isReadableCall: PeerCall<string, boolean> = definePeerCall('is-read
 function parseKeys(input: unknown): string[] | undefined {
   return Array.isArray(input) && input.every((key) => typeof key === 'string') ? input : undefined
 }
+
+export const recordVersionsCall: PeerCall<readonly string[], readonly ReplicaVersion[]> = definePeerCall(
+  'move-trace',
+  { callers: 'trusted', parse: textsInput },
+)
+/** Takes one root, or any number of shards. */
+export const sendRecordsCall: PeerCall<string | readonly string[], null> = definePeerCall('move-bequeath', {
+  callers: 'trusted',
+  parse: (input) => textsInput([input].flat()),
+})

@@ -1,12 +1,7 @@
 // The calls between nodes that move roots and their records.
 import { definePeerCall } from '../peer-calls/peer-call.ts'
-import { numberInput, textInput } from '../../hosting/thread-rpc/rpc-table.ts'
-import {
-  isStringArray,
-  parseMoveRequest,
-  parseReserveRequest,
-  parseTransferRequest,
-} from './move-protocol.ts'
+import { numberInput, textInput, textsInput } from '../../hosting/thread-rpc/rpc-table.ts'
+import { parseMoveRequest, parseReserveRequest, parseTransferRequest } from './move-protocol.ts'
 import { parseIntroduction } from '../../hosting/root-moves/direct-replies.ts'
 import { parseHandoffMessage } from '../../hosting/shard-handoff/handoff-message.ts'
 import { trafficSampleMsMax } from './traffic-sample.ts'
@@ -24,7 +19,6 @@ import type { TransferProgress } from './progress.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-plan.ts'
 import type { TrafficSample } from '../../../runtime/cluster/placement/affinity-plan.ts'
-import type { ReplicaVersion } from '../mirrors/resume-point.ts'
 
 // Untrusted nodes take part in the moves of their own roots.
 export const reserveCall: PeerCall<ReserveRequest, void> = definePeerCall('move-book', {
@@ -50,7 +44,7 @@ export const moveProgressCall: PeerCall<number, TransferProgress | null> = defin
 /** Answers with the reason why roots could not move back to these definitions. */
 export const checkReturnCall: PeerCall<readonly string[], FaultRecord | null> = definePeerCall(
   'move-return',
-  { callers: 'any', parse: parseTexts },
+  { callers: 'any', parse: textsInput },
 )
 /** Answers once the root has reached its final thread, or with the fault that prevented it. */
 export const awaitLandingCall: PeerCall<string, FaultRecord | null> = definePeerCall('move-landed', {
@@ -74,15 +68,6 @@ export const sampleTrafficCall: PeerCall<number, TrafficSample> = definePeerCall
 export const anonymousRootsCall: PeerCall<null, readonly AnonymousRoot[]> = definePeerCall('move-nameless', {
   callers: 'trusted',
 })
-export const recordVersionsCall: PeerCall<readonly string[], readonly ReplicaVersion[]> = definePeerCall(
-  'move-trace',
-  { callers: 'trusted', parse: parseTexts },
-)
-/** Takes one root, or any number of shards. */
-export const sendRecordsCall: PeerCall<string | readonly string[], null> = definePeerCall('move-bequeath', {
-  callers: 'trusted',
-  parse: (input) => parseTexts([input].flat()),
-})
 
 // `hosting/` sends these two, in the same way to a thread and to a node.
 export const handoffMailCall: PeerCall<HandoffMessage, unknown> = definePeerCall('handoff-mail', {
@@ -93,10 +78,6 @@ export const expectRepliesCall: PeerCall<Introduction, boolean> = definePeerCall
   callers: 'trusted',
   parse: parseIntroduction,
 })
-
-function parseTexts(input: unknown): readonly string[] | undefined {
-  return isStringArray(input) ? input : undefined
-}
 
 function parseSampleMs(input: unknown): number | undefined {
   return typeof input === 'number' && input <= trafficSampleMsMax ? Math.max(0, input) : undefined

@@ -16,11 +16,10 @@ import {
   moveProgressCall,
   moveRootCall,
   planMoveCall,
-  recordVersionsCall,
   reserveCall,
   sampleTrafficCall,
-  sendRecordsCall,
 } from './move-calls.ts'
+import { recordVersionsCall, sendRecordsCall } from '../mirrors/mirror-calls.ts'
 import type { MailTransfer } from '../../hosting/shard-handoff/mail-transfer.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'

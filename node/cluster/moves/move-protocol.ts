@@ -1,4 +1,5 @@
 // Messages of the node move protocol. Input is validated here or at the point of use.
+import { isStringArray } from '../../../runtime/base/predicates.ts'
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { isPath } from '../../../runtime/contracts/path.ts'
 import { isCount } from '../../../runtime/base/predicates.ts'
@@ -117,8 +118,4 @@ function fieldsOf(value: unknown): Record<string, unknown> {
 
 function isThreadSlot(value: unknown): value is number | null {
   return value === null || isCount(value)
-}
-
-export function isStringArray(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string')
 }

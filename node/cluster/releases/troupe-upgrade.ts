@@ -13,7 +13,11 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { fenceFor, joinedLevelMax } from '../../../runtime/cluster/state/cluster-version.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { idSecretKey } from '../../../runtime/durable/keys/id-secret.ts'
-import { newestFormatLevel, oldestFormatLevel, upgradeNotice } from '../../../runtime/contracts/format-level.ts'
+import {
+  newestFormatLevel,
+  oldestFormatLevel,
+  upgradeNotice,
+} from '../../../runtime/contracts/format-level.ts'
 import { expired, within } from '../../../runtime/time/timeout.ts'
 import { formatLevelCall } from '../consensus/council-calls.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'

@@ -4,7 +4,11 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { LifecycleFeed } from './lifecycle-feed.ts'
 import type { GroupNotice } from '../../../runtime/definitions/actor.ts'
-import type { LifecycleNotice, MembershipNotice, Subscription } from '../../../runtime/definitions/handler-api.ts'
+import type {
+  LifecycleNotice,
+  MembershipNotice,
+  Subscription,
+} from '../../../runtime/definitions/handler-api.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { GroupsApi } from '../../cluster/groups-api.ts'

@@ -1,5 +1,12 @@
 // Stops a busy entity between two messages for a shard handoff, and takes its mailbox for the new owner.
-import { committing, detached, ended, halting, paused, quiescePending } from '../../../runtime/cell/cell-flags.ts'
+import {
+  committing,
+  detached,
+  ended,
+  halting,
+  paused,
+  quiescePending,
+} from '../../../runtime/cell/cell-flags.ts'
 import { capturePositions, positionsName } from '../../../runtime/durable/keys/ask-order.ts'
 import { drop } from '../../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../../runtime/migration/quiesce.ts'

@@ -1,4 +1,5 @@
 // Declares RPC methods: the name, how the input is validated, which callers may use it, and the handler.
+import { isStringArray } from '../../../runtime/base/predicates.ts'
 import type { ThreadCalls } from './thread-protocol.ts'
 
 export interface RpcMethod<Input = unknown> {
@@ -46,4 +47,8 @@ export function numberInput(input: unknown): number | undefined {
 
 export function textInput(input: unknown): string | undefined {
   return typeof input === 'string' ? input : undefined
+}
+
+export function textsInput(input: unknown): readonly string[] | undefined {
+  return isStringArray(input) ? input : undefined
 }

@@ -3,7 +3,18 @@ import { isPath, pathBytesMax } from '../../contracts/path.ts'
 import { decisionFactsMax } from './decision.ts'
 import { specBytesMax, rootSegmentsMax } from './home.ts'
 import { addressesMax, hostsMax, labelsMax, mirrorsMax } from './member.ts'
-import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf } from '../../base/bytes/schema.ts'
+import {
+  ascii,
+  bytes,
+  flag,
+  list,
+  optional,
+  number,
+  record,
+  text,
+  uint,
+  enumOf,
+} from '../../base/bytes/schema.ts'
 import { importedTypesMax } from './replicas/replica-set.ts'
 import type { Decision, DecisionFact, MemberEnd } from './decision.ts'
 import type { Home, HomeSite, OnLoss } from './home.ts'

@@ -8,7 +8,13 @@ import { randomId } from '../../messaging/outgoing-call.ts'
 import { retryOn } from '../../messaging/retry.ts'
 import { Deadline } from '../../time/timer-queue.ts'
 import { isSlowTransaction } from '../../handlers/failure-kind.ts'
-import { lockName, stepName, transactionAborted, transactionInvalid, transactionMsMax } from '../../protocol/transaction-messages.ts'
+import {
+  lockName,
+  stepName,
+  transactionAborted,
+  transactionInvalid,
+  transactionMsMax,
+} from '../../protocol/transaction-messages.ts'
 import { mayRetry } from '../../protocol/outage.ts'
 import type { Host } from '../../cell/cell.ts'
 import type { Errand } from '../../cell/context.ts'

@@ -4,7 +4,13 @@ import { outOfContext } from '../../cell/context.ts'
 import { Fault } from '../../faults/fault.ts'
 import { Envelope } from '../../protocol/envelope.ts'
 import { Lock } from './lock.ts'
-import { decidedTimer, lockedName, lockName, preparedTimer, transactionAborted } from '../../protocol/transaction-messages.ts'
+import {
+  decidedTimer,
+  lockedName,
+  lockName,
+  preparedTimer,
+  transactionAborted,
+} from '../../protocol/transaction-messages.ts'
 import { askStep } from './send-step.ts'
 import { reservationOf } from './reservation.ts'
 import { bugDetails } from '../../handlers/failure-kind.ts'

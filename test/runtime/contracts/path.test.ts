@@ -1,7 +1,13 @@
 // Path validation.
 import { describe, expect, test } from 'vitest'
 import { Fault } from '../../../runtime/faults/fault.ts'
-import { checkName, checkPath, isPath, pathBytesMax, findInAncestors } from '../../../runtime/contracts/path.ts'
+import {
+  checkName,
+  checkPath,
+  isPath,
+  pathBytesMax,
+  findInAncestors,
+} from '../../../runtime/contracts/path.ts'
 
 function refused(check: (name: unknown) => void, name: unknown): Fault {
   try {

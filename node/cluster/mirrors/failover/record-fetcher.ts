@@ -15,7 +15,7 @@ import {
 } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { stoppedEpochOf } from '../../../../runtime/cluster/state/replicas/stopped-roots.ts'
 import { findInAncestors } from '../../../../runtime/contracts/path.ts'
-import { sendRecordsCall } from '../../moves/move-calls.ts'
+import { sendRecordsCall } from '../mirror-calls.ts'
 import type { ReplicaUpdate } from '../../../../runtime/cluster/commands/command.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { CommitStatus } from '../commit-status/commit-status.ts'

@@ -8,7 +8,11 @@ import { requireMember } from '../../framework/require-member.ts'
 import { isOpen, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../../runtime/faults/fault-class.ts'
 import { awaitCopies, orderDrain, runDrain } from './drain.ts'
-import { hasFloor, floorVoters, setRedundancy } from '../../../../runtime/cluster/state/replicas/redundancy.ts'
+import {
+  hasFloor,
+  floorVoters,
+  setRedundancy,
+} from '../../../../runtime/cluster/state/replicas/redundancy.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { unitAt, wantedCopiesOf } from '../../../cluster/mirrors/ownership.ts'
 import { acceptLossCommands } from '../../../hosting/thread-rpc/unavailable.ts'

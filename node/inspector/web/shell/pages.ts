@@ -110,7 +110,10 @@ interface PageModule {
   readonly default: React.ComponentType
 }
 
-const bundled = import.meta.glob<PageModule>(['../pages/*.page.tsx', '../../../../actors/*/web/*.page.tsx'])
+const bundled = import.meta.glob<PageModule>([
+  '../pages/**/*.page.tsx',
+  '../../../../actors/*/web/*.page.tsx',
+])
 const components = new Map<string, React.ComponentType>()
 
 export function componentOf({ id, hasModule }: PageEntry): React.ComponentType {

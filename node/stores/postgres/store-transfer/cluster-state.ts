@@ -7,7 +7,11 @@ import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts
 import { entityKey } from '../../../../runtime/cluster/state/entity-setting.ts'
 import { prefixesOf } from '../../../../runtime/contracts/path.ts'
 import { isTrusted, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
-import { holdersOf, replicaSetsVersion, shardKey } from '../../../../runtime/cluster/state/replicas/replica-set.ts'
+import {
+  holdersOf,
+  replicaSetsVersion,
+  shardKey,
+} from '../../../../runtime/cluster/state/replicas/replica-set.ts'
 import { StateReplica } from '../../../cluster/consensus/state-replica.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { idSecretKey } from '../../../../runtime/durable/keys/id-secret.ts'

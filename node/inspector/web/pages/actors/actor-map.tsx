@@ -1,6 +1,16 @@
 // The nodes with their threads and supervision trees. Choosing an actor offers its actions.
 import { useEffect, useRef, useState } from 'react'
-import { ActorLink, Badge, Button, Card, ErrorNotice, Link, Row, useCommand, useSession } from '../../index.ts'
+import {
+  ActorLink,
+  Badge,
+  Button,
+  Card,
+  ErrorNotice,
+  Link,
+  Row,
+  useCommand,
+  useSession,
+} from '../../index.ts'
 import { ActorActions } from './actor-actions.tsx'
 import { useSightings } from './actor-changes.ts'
 import { nodeState } from '../status.tsx'
