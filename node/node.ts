@@ -43,6 +43,7 @@ import { addSystemResources } from './platform/resources/system-resources.ts'
 import type { LeakRecovery } from './hosting/thread-recovery/leak-recovery.ts'
 import { LazySql } from './features/sql/index.ts'
 import { liveCall } from './features/live-views/live-call.ts'
+import { ReplacedStateSweep } from './hosting/entities/replaced-state-sweep.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -209,9 +210,14 @@ export class Node implements AsyncDisposable {
       wake,
       early,
       stuck: this.entityManager.stuck,
-      keySweep:
-        durability &&
+      sweeps: durability && [
         new DeletedKeySweep({ host, durability, isEntity, warn: (message) => this.#warn(message) }),
+        new ReplacedStateSweep({
+          host,
+          durability,
+          definitionOf: (path) => this.entityManager.register.find(path)?.definition,
+        }),
+      ],
     })
   }
 

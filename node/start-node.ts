@@ -131,7 +131,13 @@ export async function openNode(
     if (isForCommand && (await hasRunningService(node))) node.workHold?.lift()
     await node.apps.start()
     node.workHold?.appsStarted()
-    if (!isForCommand && node.runtime.host.durability !== undefined) node.sql.preload(types)
+    const { durability } = node.runtime.host
+    if (!isForCommand && durability !== undefined) {
+      node.sql.preload(types)
+      const { noteDefaults } = await import('./apps/release-check/noted-defaults.ts')
+      // Another node may be writing the same note, and a full disk is no reason not to start.
+      await noteDefaults(durability, types, clock.wall()).catch(() => undefined)
+    }
     node.listedTypes?.enforce(node.entityManager.register.names)
   } catch (fault) {
     await node.stop()

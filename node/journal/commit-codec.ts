@@ -10,6 +10,7 @@ import {
   restoreSharedObjects,
 } from '../../runtime/durable/state/shared-objects.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
+import { checkStorable } from '../../runtime/durable/state/storable.ts'
 import type {
   Commit,
   CommitCause,
@@ -121,6 +122,8 @@ export class BodyCodec implements CommitCodec {
     if (replies !== undefined) row[7] = replies.map((reply) => this.#all(reply, attempt))
     if (converted !== undefined) row[8] = this.#state(converted, attempt)
     if (commit.cause !== undefined) row[9] = commit.cause
+    // A patch nests its values more deeply than their state does.
+    if (commit.patch !== undefined) checkStorable(commit.patch.changes, attempt, { name: 'patch' })
     if (commit.patch !== undefined)
       row[10] = [
         patchFormat,
@@ -132,6 +135,7 @@ export class BodyCodec implements CommitCodec {
   }
 
   #state(state: NonNullable<Commit['state']>, attempt: string): unknown[] {
+    if (state.isChecked !== true) checkStorable(state.data, attempt)
     const row = [state.version, this.#encoder.admitState(state.data, attempt)]
     const shared = state.shared ?? findSharedObjects(state.data)
     if (state.removed !== undefined)

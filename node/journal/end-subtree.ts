@@ -2,6 +2,7 @@
 import { endStream } from '../../runtime/durable/stream-writes.ts'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { headsBelow } from './heads-below.ts'
+import { erasureCause } from '../../runtime/durable/state/erasure-mark.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
@@ -17,7 +18,7 @@ export async function endSubtree(durability: Durability, clock: Clock, path: str
   const end = async (id: string): Promise<readonly [string, number]> => {
     for (let attempt = 1; ; attempt++) {
       try {
-        return [id, await endStream(durability, id, clock.wall())]
+        return [id, await endStream(durability, id, clock.wall(), erasureCause)]
       } catch (error) {
         if (attempt === attemptsMax || !Fault.is(error) || error.code !== 'journal-fenced') throw error
       }

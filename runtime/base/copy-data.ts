@@ -1,4 +1,5 @@
 // Copies a state or a payload in memory, which is several times faster than serializing it.
+import { refuseWrite } from '../protocol/payload-kind.ts'
 
 export interface CopyOptions {
   /** Makes the copy throw a TypeError when it is changed. */
@@ -16,11 +17,7 @@ export interface CopyFacts {
   mayRepeat: boolean
 }
 
-const readOnly: PropertyDescriptor = {
-  value() {
-    throw new TypeError('The state is read-only')
-  },
-}
+const readOnly: PropertyDescriptor = { value: refuseWrite }
 const collectionWriters = { set: readOnly, add: readOnly, delete: readOnly, clear: readOnly }
 
 /** An object that occurs twice is one object in the copy too. */

@@ -69,6 +69,8 @@ export interface Commit {
     readonly shared?: SharedObjects
     /** Top-level fields of the initial state that `data` no longer has. */
     readonly removed?: readonly string[] | undefined
+    /** `data` has passed `checkStorable` or was read from a record, so the codec need not check it. It is not stored. */
+    readonly isChecked?: boolean
   }
   readonly timers?: readonly TimerChange[]
   /** Random id, chosen at the first reliable send, that distinguishes successive actors at one path. */

@@ -10,7 +10,9 @@ export const newestFormatLevel = 11
  * The features that may store their data only once the cluster is finalized, with their format levels. Compare
  * `node.formatLevel` with an entry, or pass the entry to `requireFormatLevel`.
  */
-export const formatLevels = {} as const
+export const formatLevels = {
+  importedTimers: 11,
+} as const
 
 /** Logged once for data that was last used with a release before 0.9.0, whose defaults may have differed. */
 export const upgradeNotice: string =

@@ -19,6 +19,12 @@ export interface Durability {
   readonly indexer?: Indexer | undefined
 }
 
+/** The last change of an entity whose earlier states are still in its records. */
+export interface ReplacingChange {
+  readonly cause?: Commit['cause'] | undefined
+  readonly atMs?: number | undefined
+}
+
 /** The durable part of an actor as plain data, for a move. */
 export interface CapturedDurable extends Claim {
   /** Infinity after an actor's `forget`. */
@@ -36,6 +42,7 @@ export interface CapturedDurable extends Claim {
   /** The state was downgraded, but the journal still holds records of the newer version. */
   readonly isReshaped?: boolean
   readonly transient?: CarriedTransient | undefined
+  readonly replacedBy?: ReplacingChange | undefined
 }
 
 /** Changes to include in the next commit. */
@@ -132,8 +139,8 @@ export interface AtomicContext {
   /** Between messages, appends what is staged, in a record that replaces all earlier ones unless those have events. */
   rewrite(): void
   /**
-   * For an idle entity: repeats its last change as a record that replaces all earlier ones. An activation that has only
-   * read writes nothing, because that would store a conversion and prevent a rollback.
+   * For an idle entity: repeats its last change as a record that replaces all earlier ones. It does not after a conversion,
+   * because storing that would prevent a rollback.
    * @returns undefined if nothing is written
    */
   dropReplacedStates(): Promise<unknown> | undefined

@@ -13,6 +13,7 @@ import { GatedWrites } from './writes/gated-writes.ts'
 import { StuckWork } from './reliable/stuck-work.ts'
 import { isConnectionTimer } from '../protocol/room-messages.ts'
 import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
+import { checkStorable, storedValuesMost } from './state/storable.ts'
 import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Commit, JournalEvent } from '../contracts/commit.ts'
@@ -48,7 +49,8 @@ export class Durable implements DurableContext, LogOwner {
     this.#log = new CommitLog(cell, this, captured)
     this.stored = new StoredState(cell, this.#log, captured.snapshotSeq)
     if (this.gate === undefined) this.#mode = new ActorWrites(cell, this.stored)
-    else if (isAtomic) this.#mode = this.atomic = new Atomic(cell, this.stored, this.gate)
+    else if (isAtomic)
+      this.#mode = this.atomic = new Atomic(cell, this.stored, this.gate, captured.replacedBy)
     else this.#mode = new GatedWrites(cell, this.stored, this.gate)
     // A release may have removed `connections` while some were stored.
     if (cell.definition.isRoom || (isAtomic && deliveryState.timers.values().some(isConnectionTimer)))
@@ -153,6 +155,7 @@ export class Durable implements DurableContext, LogOwner {
 
   replaceState(state: unknown, events?: readonly JournalEvent[], cause?: Commit['cause']): void {
     if (this.fatalFault !== undefined) throw this.fatalFault
+    checkStorable(state, `store the state of "${this.#cell.path}"`, { valuesMax: storedValuesMost })
     const [before, staged] = [this.#cell.state, this.takeStaged()]
     this.#cell.state = state
     this.#mode.stateReplaced()
@@ -193,7 +196,7 @@ export class Durable implements DurableContext, LogOwner {
     const { snapshotSeq } = this.stored
     this.room?.stop()
     const current = this.stored.current()
-    expandPreparedPatch(this.deliveryState, current, this.durability.codec)
+    expandPreparedPatch(this.deliveryState, { written: current }, this.durability.codec)
     return {
       ...(this.room && { transient: this.room.carryTransient() }),
       epoch,
@@ -204,6 +207,7 @@ export class Durable implements DurableContext, LogOwner {
       duties: this.deliveryState.capture(),
       shared: findSharedObjects(this.#cell.state),
       removed: current.removed,
+      ...(this.atomic?.replacedBy && { replacedBy: this.atomic.replacedBy }),
     }
   }
 

@@ -4,6 +4,7 @@ import { checkPayload } from '../messaging/ref.ts'
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../faults/fault.ts'
 import { storedCopy } from './state/stored-copy.ts'
+import { checkStorable } from './state/storable.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { DurableContext } from './durable-context.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
@@ -47,6 +48,7 @@ function checked(cell: Cell, name: string, payload: unknown): JournalEvent {
   if (host.isStrict) checkPayload(host, `persist "${name}" in "${cell.path}"`, payload)
   // A replayed event shares no object with the state or with other events. Entities and workflows see to that themselves.
   const isCopied = typeof payload === 'object' && !definition.ownsPayloads
+  if (isCopied) checkStorable(payload, `persist "${name}" in "${cell.path}"`, { name: 'payload' })
   return [name, isCopied ? storedCopy(payload) : payload, definition.eventVersion(name)]
 }
 
@@ -57,17 +59,11 @@ export function saveState(cell: Cell): Promise<void> {
   if (!cell.definition.keepsState) throw volatile(cell, 'save the state', 'it is event-sourced')
   // Left over from `defineActor`: an entity saves when its handler returns.
   if (cell.definition.isAtomic) return Promise.resolve()
-  if (cell.host.isStrict) {
-    const problem = cell.host.findPayloadProblem(cell.state)
-    if (problem !== undefined) {
-      const fault = new Fault(
-        'payload-unencodable',
-        `Cannot save the state of "${cell.path}": ${problem.path} is ${problem.what}`,
-        { hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.' },
-      )
-      durable.saveRefused(fault)
-      throw fault
-    }
+  try {
+    if (cell.host.isStrict) checkStorable(cell.state, `save the state of "${cell.path}"`, { name: '$' })
+  } catch (error) {
+    if (Fault.is(error)) durable.saveRefused(error)
+    throw error
   }
   return durable.save()
 }

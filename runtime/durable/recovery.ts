@@ -13,6 +13,7 @@ import { numberingSpan } from '../contracts/journal.ts'
 import { runHook } from '../cell/hook.ts'
 import { openResources } from '../cell/resources/resources.ts'
 import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
+import { noteErasure } from './state/erasure-mark.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { CapturedDurable, Durability } from './durable-context.ts'
 
@@ -24,7 +25,7 @@ export async function recoverActor(cell: Cell): Promise<void> {
   const { host, incarnation } = cell
   const { spec } = cell.definition
   const durability = durabilityOf(cell)
-  const { durable, state, isConverted } = await recovered(cell, durability)
+  const { durable, state, isConverted, hasLostBase } = await recovered(cell, durability)
   if (cell.incarnation !== incarnation) {
     durability.journal.release(cell.path, durable.epoch)
     return
@@ -32,7 +33,11 @@ export async function recoverActor(cell: Cell): Promise<void> {
   cell.state = state
   cell.extras.durable = durable
   durable.stored.noteInitial()
-  if (isConverted) await durable.storeConversion()
+  if (hasLostBase && durable.atomic !== undefined) {
+    // The other readers of the records do not know that the loss was accepted.
+    durable.replaceState(state, undefined, ['(accepted loss)', null])
+    await durable.settle(false)
+  } else if (isConverted) await durable.storeConversion()
   if (cell.incarnation !== incarnation) return
   const hasWrites = (): boolean =>
     (spec.recovered ?? spec.started) !== undefined ||
@@ -147,7 +152,12 @@ async function saveDowngradedState(cell: Cell, durable: Durable): Promise<void> 
 async function recovered(
   cell: Cell,
   durability: Durability,
-): Promise<{ readonly durable: Durable; readonly state: unknown; readonly isConverted: boolean }> {
+): Promise<{
+  readonly durable: Durable
+  readonly state: unknown
+  readonly isConverted: boolean
+  readonly hasLostBase: boolean
+}> {
   const { journal, codec } = durability
   const { host, definition, path } = cell
   const actor = {
@@ -161,15 +171,25 @@ async function recovered(
       source.read(from, (record, isChecked) => runHook(host, () => take(record, isChecked))),
     )
     invariant(source.claim !== undefined, 'A recovery has not claimed its records')
-    const { state, deliveryState, hasData } = replay
-    expandPreparedPatch(deliveryState, replay.written, codec)
+    const { state, deliveryState, hasData, hasLostBase, replacedBy } = replay
+    if (definition.isAtomic && definition.keepsState && !hasData && source.claim.seq > 0)
+      await noteErasure(durability, { path, seq: source.claim.seq }, deliveryState)
+    expandPreparedPatch(deliveryState, replay, codec)
     // Deleted records do not count towards the next snapshot.
     const snapshotSeq = replay.seq === 0 ? source.claim.seq : replay.snapshotSeq
-    const found = { ...source.claim, snapshotSeq, wakeMs: deliveryState.wakeMsAfter([]), duties: {}, hasData }
+    const found = {
+      ...source.claim,
+      snapshotSeq,
+      wakeMs: deliveryState.wakeMsAfter([]),
+      duties: {},
+      hasData,
+      replacedBy: definition.keepsState ? replacedBy : undefined,
+    }
     return {
       durable: withTransactions(cell, new Durable(cell, durability, found, deliveryState)),
       state,
       isConverted: replay.conversion !== 'none',
+      hasLostBase,
     }
   } catch (error) {
     if (source.claim !== undefined) journal.release(path, source.claim.epoch)

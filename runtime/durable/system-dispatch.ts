@@ -78,6 +78,10 @@ export function dispatchSystemMessage(
     case pingName:
       if (envelope.payload === 'keys' && durable?.atomic !== undefined)
         stageTimedExpiry(cell, durable.deliveryState.capture())
+      if (envelope.payload === 'states') {
+        void cell.atomic?.dropReplacedStates()
+        if (cell.accepted === 1) cell.host.passivateSoon(cell)
+      }
       if (envelope.payload === 'exists' && cell.atomic?.isMissing === true)
         envelope.origin?.refuse(entityUnknown(cell))
       else envelope.origin?.settle(undefined)

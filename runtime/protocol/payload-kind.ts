@@ -1,5 +1,5 @@
 // Classifies a single value as the codec would.
-import { types } from 'node:util'
+import { isDeepStrictEqual, types } from 'node:util'
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../faults/fault.ts'
 
@@ -39,10 +39,27 @@ function objectKind(value: object): PayloadKind {
   if (ArrayBuffer.isView(value)) return isOwnBytes(value, prototype) ? 'leaf' : 'foreign'
   if (prototype === ArrayBuffer.prototype) return types.isArrayBuffer(value) ? 'leaf' : 'foreign'
   // Properties added to one of these would be lost.
-  if (Reflect.ownKeys(value).length > 0) return 'foreign'
+  if (hasOwnProperties(value)) return 'foreign'
   if (prototype === Map.prototype) return types.isMap(value) ? 'map' : 'foreign'
   if (prototype === Set.prototype) return types.isSet(value) ? 'set' : 'foreign'
   return prototype === Date.prototype && types.isDate(value) ? 'leaf' : 'foreign'
+}
+
+/** Stands in for each method that would change a frozen Map or Set. It is no part of the value. */
+export function refuseWrite(): never {
+  throw new TypeError('The state is read-only')
+}
+
+function hasOwnProperties(value: object): boolean {
+  return Reflect.ownKeys(value).some(
+    (key) => Object.getOwnPropertyDescriptor(value, key)?.value !== refuseWrite,
+  )
+}
+
+/** Listing the keys of a typed array would list each index, so it is compared with a bare view of its memory. */
+export function isBytesWithProperties(value: unknown): boolean {
+  if (types.isTypedArray(value)) return !isDeepStrictEqual(value, Uint8Array.prototype.subarray.call(value))
+  return (types.isDataView(value) || types.isArrayBuffer(value)) && hasOwnProperties(value)
 }
 
 /** Excludes subclasses and shared memory. */
@@ -68,7 +85,7 @@ export function describeUnsupported(value: unknown): string {
   if (ArrayBuffer.isView(value) && types.isSharedArrayBuffer(value.buffer)) return 'a view of shared memory'
   const name = className(value)
   const isBuiltIn = types.isMap(value) || types.isSet(value) || types.isDate(value)
-  if (isBuiltIn && Reflect.ownKeys(value).length > 0) return `a ${name} with properties of its own`
+  if (isBuiltIn && hasOwnProperties(value)) return `a ${name} with properties of its own`
   return name === '' ? 'an object with a prototype of its own' : `an instance of ${name}`
 }
 

@@ -1,6 +1,6 @@
-// Strict mode: validates that payloads are serializable, and freezes them.
+// Decides which values can be sent or stored, and freezes payloads for strict mode.
 import { escapeText, keyStep } from '../faults/escape.ts'
-import { describeUnsupported, payloadKind } from './payload-kind.ts'
+import { describeUnsupported, payloadKind, isBytesWithProperties } from './payload-kind.ts'
 import { inspectCustom, ownProperty, valueGetters } from '../base/own-property.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
@@ -18,15 +18,16 @@ export interface PayloadProblem {
   readonly what: string
 }
 
-/** A frame of the traversal stack. */
-interface Level {
-  readonly value: object
-  readonly kind: PayloadKind
-  /** The container, or the flattened contents of a map or set. */
-  readonly contents: object
-  readonly keys: readonly PropertyKey[]
-  /** The next key to look at. */
-  index: number
+/** How many values there are, as `payloadNodesMax` counts them, or why they cannot be serialized. */
+export type PayloadVerdict =
+  | { readonly values: number; readonly problem?: undefined }
+  | { readonly problem: PayloadProblem }
+
+export interface PayloadRules {
+  readonly isRef: IsRef
+  readonly valuesMax: number
+  /** Also refuses properties of binary data. That check reads all of the bytes, so messages go without it. */
+  readonly isStored?: boolean
 }
 
 /**
@@ -34,92 +35,130 @@ interface Level {
  * as copies; cycles are not.
  */
 export function findPayloadProblem(value: unknown, isRef: IsRef): PayloadProblem | undefined {
-  const levels: Level[] = []
-  try {
-    const what = new PayloadValidator(levels, isRef).firstProblem(value)
-    return what === undefined ? undefined : { path: pathOf(levels), what }
-  } catch {
-    return { path: pathOf(levels), what: 'unreadable: inspecting it threw' }
+  return judgePayload(value, { isRef, valuesMax: payloadNodesMax }).problem
+}
+
+/** Like `findPayloadProblem`. */
+export function judgePayload(value: unknown, rules: PayloadRules): PayloadVerdict {
+  const validator = new PayloadValidator(rules)
+  const found = validator.check(value)
+  if (found === undefined) return { values: validator.values }
+  const { what, steps, cycleDepth } = found
+  const pathTo = (depth: number): string => `$${steps.slice(0, depth).join('')}`
+  const path = pathTo(Infinity)
+  return {
+    problem: { path, what: cycleDepth === undefined ? what : `${what}: it is ${pathTo(cycleDepth)} again` },
   }
 }
 
-/** Iterative depth-first traversal; on failure the stack gives the path. */
+/** Each container puts its step in front of `steps`, so that a valid value costs no text. */
+interface Finding {
+  readonly what: string
+  readonly steps: string[]
+  readonly cycleDepth?: number
+}
+
+function finding(what: string): Finding {
+  return { what, steps: [] }
+}
+
+function under(step: string, found: Finding): Finding {
+  found.steps.unshift(step)
+  return found
+}
+
+/** Depth-first. The recursion ends at `payloadDepthMax`. */
 class PayloadValidator {
-  readonly #levels: Level[]
-  readonly #isRef: IsRef
-  #nodes = 0
+  values = 0
+  readonly #rules: PayloadRules
+  readonly #above: object[] = []
 
-  constructor(levels: Level[], isRef: IsRef) {
-    this.#levels = levels
-    this.#isRef = isRef
+  constructor(rules: PayloadRules) {
+    this.#rules = rules
   }
 
-  firstProblem(root: unknown): string | undefined {
-    let problem = this.#enter(root)
-    for (
-      let level = this.#levels.at(-1);
-      problem === undefined && level !== undefined;
-      level = this.#levels.at(-1)
-    ) {
-      const key = level.keys[level.index]
-      level.index++
-      if (key === undefined) this.#levels.pop()
-      else problem = this.#checkProperty(level, key)
+  check(value: unknown): Finding | undefined {
+    try {
+      const kind = payloadKind(value, this.#rules.isRef)
+      if (kind === 'foreign') return finding(describeUnsupported(value))
+      if (++this.values > this.#rules.valuesMax) return finding(tooMany)
+      // Only objects have contents.
+      if (kind !== 'leaf') return this.#container(value as object, kind)
+      return typeof value === 'object' && this.#rules.isStored === true && isBytesWithProperties(value)
+        ? finding('binary data with properties of its own')
+        : undefined
+    } catch {
+      return finding('unreadable: inspecting it threw')
     }
-    return problem
   }
 
-  #checkProperty(level: Level, key: PropertyKey): string | undefined {
-    if (key === inspectCustom && valueGetters.has(ownProperty(level.contents, key)?.value as object))
-      return undefined
-    if (level.kind === 'list' && key === 'length') return checkListEnd(level)
-    if (level.kind === 'record' || level.kind === 'list') {
-      const problem = checkKey(level, key)
-      if (problem !== undefined) return problem
+  #container(value: object, kind: PayloadKind): Finding | undefined {
+    const cycleDepth = this.#above.indexOf(value)
+    if (cycleDepth >= 0) return { ...finding('a cycle'), cycleDepth }
+    if (this.#above.length >= payloadDepthMax) return finding(`nested deeper than ${payloadDepthMax} levels`)
+    if (this.values + sizeOf(value) > this.#rules.valuesMax) return finding(tooMany)
+    this.#above.push(value)
+    let found: Finding | undefined
+    if (kind === 'record') found = this.#record(value)
+    else found = kind === 'list' ? this.#list(value as unknown[]) : this.#collection(value, kind)
+    this.#above.pop()
+    return found
+  }
+
+  #record(record: object): Finding | undefined {
+    for (const key of Object.getOwnPropertyNames(record)) {
+      const found = key.isWellFormed()
+        ? this.#property(record, key)
+        : finding('a name with half a character in it (a lone surrogate)')
+      if (found !== undefined) return under(keyStep(key), found)
     }
-    const property = ownProperty(level.contents, key)
-    if (property === undefined || !('value' in property)) return 'an accessor property'
-    if (property.enumerable !== true) return 'a property that is not enumerable'
-    return this.#enter(property.value)
+    const symbol = firstSymbol(record)
+    return symbol === undefined ? undefined : under(keyStep(symbol), finding('a property named by a symbol'))
   }
 
-  #enter(value: unknown): string | undefined {
-    const kind = payloadKind(value, this.#isRef)
-    if (kind === 'foreign') return describeUnsupported(value)
-    this.#nodes++
-    if (this.#nodes > payloadNodesMax) return tooMany
-    if (kind === 'leaf') return undefined
-    // Only objects have contents.
-    return this.#open(value as object, kind)
+  /** Own names come in order: the indexes, `length`, and then any others. */
+  #list(list: readonly unknown[]): Finding | undefined {
+    const names = Object.getOwnPropertyNames(list)
+    const isDense = names[list.length] === 'length'
+    for (let index = 0; names[index] !== 'length'; index++) {
+      const isNext = isDense || names[index] === String(index)
+      const found = isNext ? this.#property(list, index) : finding('preceded by a hole in the list')
+      if (found !== undefined) return under(`[${names[index]}]`, found)
+    }
+    if (!isDense) return finding('a sparse array')
+    const other = names[list.length + 1] ?? firstSymbol(list)
+    if (other === undefined) return undefined
+    const what = typeof other === 'symbol' ? 'a property named by a symbol' : 'a property of a list'
+    return under(`[${escapeText(String(other), keyShownMax)}]`, finding(what))
   }
 
-  #open(value: object, kind: PayloadKind): string | undefined {
-    const levels = this.#levels
-    const above = levels.findIndex((level) => level.value === value)
-    if (above >= 0) return `a cycle: it is ${pathOf(levels.slice(0, above))} again`
-    if (levels.length >= payloadDepthMax) return `nested deeper than ${payloadDepthMax} levels`
-    if (this.#nodes + sizeOf(value) > payloadNodesMax) return tooMany
-    levels.push(levelOf(value, kind))
+  #collection(collection: object, kind: PayloadKind): Finding | undefined {
+    const members = membersOf(collection, kind)
+    for (let at = 0; at < members.length; at++) {
+      const found = this.check(members[at])
+      if (found === undefined) continue
+      if (kind === 'set') return under(`.values()[${at}]`, found)
+      return under(`.${at % 2 === 0 ? 'keys' : 'values'}()[${Math.floor(at / 2)}]`, found)
+    }
     return undefined
+  }
+
+  #property(container: object, key: string | number): Finding | undefined {
+    const property = ownProperty(container, key)
+    if (property === undefined || !('value' in property)) return finding('an accessor property')
+    return property.enumerable === true
+      ? this.check(property.value)
+      : finding('a property that is not enumerable')
   }
 }
 
 const tooMany = `too big: a payload has at most ${payloadNodesMax} values`
 
-/** `length` follows the index keys, so their count must match it. */
-function checkListEnd({ value, index }: Level): string | undefined {
-  return index - 1 === sizeOf(value) ? undefined : 'a sparse array'
-}
-
-function checkKey(level: Level, key: PropertyKey): string | undefined {
-  if (typeof key === 'symbol') return 'a property named by a symbol'
-  if (level.kind === 'list') {
-    // Own keys come in order: first the indexes, so an index that was skipped is a hole.
-    const isNext = key === String(level.index - 1)
-    if (isNext) return undefined
-    return /^\d+$/.test(String(key)) ? 'preceded by a hole in the list' : 'a property of a list'
-  }
-  return String(key).isWellFormed() ? undefined : 'a name with half a character in it (a lone surrogate)'
+function firstSymbol(container: object): symbol | undefined {
+  for (const symbol of Object.getOwnPropertySymbols(container))
+    if (symbol !== inspectCustom || !valueGetters.has(ownProperty(container, symbol)?.value as object))
+      return symbol
+  return undefined
 }
 
 /**
@@ -138,7 +177,8 @@ export function freezeDeep<T>(value: T, isRef: IsRef): T {
       const kind = payloadKind(next, isRef)
       if (kind === 'leaf' || kind === 'foreign') continue
       if (kind === 'record' || kind === 'list') Object.freeze(next)
-      pushContents(levelOf(next, kind), waiting)
+      for (const member of membersOf(next, kind))
+        if (typeof member === 'object' && member !== null) waiting.push(member)
     }
   } catch {
     // If `isRef` throws, leave the rest unfrozen.
@@ -146,25 +186,12 @@ export function freezeDeep<T>(value: T, isRef: IsRef): T {
   return value
 }
 
-function pushContents(level: Level, waiting: unknown[]): void {
-  for (const key of level.keys) {
-    const content: unknown = ownProperty(level.contents, key)?.value
-    if (typeof content === 'object' && content !== null) waiting.push(content)
-  }
-}
-
-function levelOf(value: object, kind: PayloadKind): Level {
-  const contents = contentsOf(value, kind)
-  const keys = contents === value ? Reflect.ownKeys(value) : Object.keys(contents)
-  return { value, kind, contents, keys, index: 0 }
-}
-
-/** A map as key, value, key, value; a set as its members; anything else as it is. */
-function contentsOf(value: object, kind: PayloadKind): object {
+/** A map's members are key, value, key, value. Accessors are not called. */
+function membersOf(container: object, kind: PayloadKind): unknown[] {
   const row: unknown[] = []
-  if (kind === 'map') Map.prototype.forEach.call(value, (member, key) => row.push(key, member))
-  else if (kind === 'set') Set.prototype.forEach.call(value, (member) => row.push(member))
-  else return value
+  if (kind === 'map') Map.prototype.forEach.call(container, (member, key) => row.push(key, member))
+  else if (kind === 'set') Set.prototype.forEach.call(container, (member) => row.push(member))
+  else for (const key of Reflect.ownKeys(container)) row.push(ownProperty(container, key)?.value)
   return row
 }
 
@@ -173,23 +200,4 @@ function sizeOf(value: object): number {
   if (Array.isArray(value)) return value.length
   if (value instanceof Map) return value.size * 2
   return value instanceof Set ? value.size : 0
-}
-
-function pathOf(levels: readonly Level[]): string {
-  return `$${levels.map(stepOf).join('')}`
-}
-
-function stepOf({ kind, keys, index }: Level): string {
-  const key = keys[index - 1]
-  if (key === undefined) return ''
-  switch (kind) {
-    case 'map':
-      return `.${Number(key) % 2 === 0 ? 'keys' : 'values'}()[${Math.floor(Number(key) / 2)}]`
-    case 'set':
-      return `.values()[${String(key)}]`
-    case 'list':
-      return key === 'length' ? '' : `[${escapeText(String(key), keyShownMax)}]`
-    default:
-      return keyStep(key)
-  }
 }

@@ -319,8 +319,8 @@ const others: readonly Mutant[] = [
   {
     name: 'strict mode looks at the top level only',
     file: 'runtime/protocol/payload.ts',
-    find: 'levels.push(levelOf(value, kind))',
-    plant: '',
+    find: 'this.#above.push(value)',
+    plant: 'if (this.#above.length === 0) return undefined',
     tests: ['test/runtime/messaging/strict.test.ts'],
   },
   {

@@ -73,9 +73,12 @@ export class Encoder {
     return copy
   }
 
-  /** Like `admit`, for a value that is encoded at once and whose size nobody asks for. */
+  /** Like `admit`, for a value that has passed `checkStorable`, is encoded at once, and whose size nobody asks for. */
   admitState(state: unknown, attempt: string): unknown {
-    return fastBytes(state) >= 0 ? state : (tagCollections(state) ?? this.admit(state, attempt))
+    if (fastBytes(state) >= 0) return state
+    return (
+      tagCollections(state) ?? new PayloadNormalizer(attempt, noTransfer, this.#attachFrom).copyValid(state)
+    )
   }
 
   /**

@@ -44,6 +44,11 @@ export class PayloadNormalizer {
   normalize(payload: unknown): unknown {
     const problem = findPayloadProblem(payload, isNonProxyRef)
     if (problem !== undefined) throw this.#unencodable(problem.path, problem.what)
+    return this.copyValid(payload)
+  }
+
+  /** Like `normalize`, for a payload that is known to be valid. */
+  copyValid(payload: unknown): unknown {
     const copy = this.#copy(payload)
     this.#attachments.transferBuffers()
     return copy

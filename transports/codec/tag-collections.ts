@@ -1,84 +1,70 @@
-// The codec's path for stored values with dates, maps, sets or dictionaries. It tags those in one pass, and leaves the plain
+// The codec's path for checked states with dates, maps, sets or dictionaries. It tags those in one pass, and leaves the plain
 // data around them uncopied. The result encodes to the same bytes as that of the slow path.
-import { types } from 'node:util'
-import { payloadDepthMax, payloadNodesMax } from '../../runtime/protocol/payload.ts'
 import { recordKeysMax } from './plain.ts'
 import { isForbiddenKey, Tagged, tags } from './tagged.ts'
 
-/** Stands for anything else, which the slow path encodes or explains. */
+/** Stands for anything else, which the slow path encodes. */
 const unusual = Symbol('unusual')
-const surrogateOrMark = /[\uD800-\uDFFF\uFEFF]/
 /** More characters than a record can hold. */
 const charactersMost = 16_777_216
 
 /** Undefined if the value needs the slow path. */
 export function tagCollections(root: unknown): unknown {
-  try {
-    const tagged = new Tagger().value(root, 1)
-    return tagged === unusual ? undefined : tagged
-  } catch {
-    // The slow path reports where a getter has thrown.
-    return undefined
-  }
+  const tagged = new Tagger().value(root)
+  return tagged === unusual ? undefined : tagged
 }
 
 class Tagger {
-  #nodes = 0
   #characters = 0
   readonly #plainKeys = new Set<string>()
 
-  value(value: unknown, depth: number): unknown {
-    if (++this.#nodes > payloadNodesMax) return unusual
+  value(value: unknown): unknown {
     if (typeof value === 'string')
       return (this.#characters += value.length) <= charactersMost && isPlainText(value) ? value : unusual
     if (typeof value === 'number') return Object.is(value, -0) ? new Tagged(tags.minusZero, null) : value
     if (typeof value === 'boolean' || value === undefined || value === null) return value
-    if (typeof value !== 'object' || depth > payloadDepthMax || types.isProxy(value)) return unusual
-    return this.#object(value, depth)
+    return typeof value === 'object' ? this.#object(value) : unusual
   }
 
-  #object(value: object, depth: number): unknown {
+  #object(value: object): unknown {
     const prototype: unknown = Object.getPrototypeOf(value)
-    if (prototype === Object.prototype) return this.#record(value as Record<string, unknown>, depth)
-    if (prototype === Array.prototype && Array.isArray(value))
-      return hasOnlyItems(value) ? this.#list(value, depth) : unusual
-    if (ArrayBuffer.isView(value) || Reflect.ownKeys(value).length > 0) return unusual
+    if (prototype === Object.prototype) return this.#record(value as Record<string, unknown>)
+    if (prototype === Array.prototype) return this.#list(value as unknown[])
     if (prototype === Date.prototype) return new Tagged(tags.date, (value as Date).getTime())
-    if (prototype === Set.prototype) return this.#tagged(tags.set, [...(value as Set<unknown>)], depth)
+    if (prototype === Set.prototype) return this.#tagged(tags.set, [...(value as Set<unknown>)])
     if (prototype !== Map.prototype) return unusual
     const row: unknown[] = []
     for (const [key, member] of value as Map<unknown, unknown>) row.push(key, member)
-    return this.#tagged(tags.map, row, depth)
+    return this.#tagged(tags.map, row)
   }
 
-  #tagged(tag: Tagged['tag'], members: unknown[], depth: number): unknown {
-    const row = this.#list(members, depth)
+  #tagged(tag: Tagged['tag'], members: unknown[]): unknown {
+    const row = this.#list(members)
     return row === unusual ? unusual : new Tagged(tag, row)
   }
 
-  #list(list: unknown[], depth: number): unknown {
+  #list(list: unknown[]): unknown {
     let copy: unknown[] | undefined
     for (let index = 0; index < list.length; index++) {
       const member = list[index]
-      const next = this.value(member, depth + 1)
-      if (next === unusual || (member === undefined && !Object.hasOwn(list, index))) return unusual
+      const next = this.value(member)
+      if (next === unusual) return unusual
       if (!Object.is(next, member)) (copy ??= [...list])[index] = next
     }
     return copy ?? list
   }
 
-  #record(record: Record<string, unknown>, depth: number): unknown {
+  #record(record: Record<string, unknown>): unknown {
     const keys = Object.keys(record)
-    if (Object.getOwnPropertyNames(record).length > keys.length || hasSymbols(record)) return unusual
     if (keys.length > recordKeysMax) {
       const row: unknown[] = []
       for (const key of keys) row.push(key, record[key])
-      return this.#tagged(tags.record, row, depth)
+      return this.#tagged(tags.record, row)
     }
     let copy: Record<string, unknown> | undefined
     for (const key in record) {
       const member = record[key]
-      const next = this.#isPlainKey(key) ? this.value(member, depth + 1) : unusual
+      const next = this.#isPlainKey(key) ? this.value(member) : unusual
       if (next === unusual) return unusual
       if (!Object.is(next, member)) (copy ??= { ...record })[key] = next
     }
@@ -93,15 +79,6 @@ class Tagger {
   }
 }
 
-/** The encoding would lose a named property, so the slow path must refuse it. */
-function hasOnlyItems(list: readonly unknown[]): boolean {
-  return Object.values(list).length === list.length && !hasSymbols(list)
-}
-
-function hasSymbols(record: object): boolean {
-  return Object.getOwnPropertySymbols(record).length > 0
-}
-
 function isPlainText(text: string): boolean {
-  return !surrogateOrMark.test(text) || (text.isWellFormed() && !text.startsWith('\uFEFF'))
+  return !text.startsWith('\uFEFF')
 }

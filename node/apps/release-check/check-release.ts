@@ -25,6 +25,8 @@ import {
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definitions/definition-options.ts'
+import { FieldChanges } from './field-changes.ts'
+import { readNotedDefaults } from './noted-defaults.ts'
 import type { IndexDatabase, IndexRow, IndexStore, TableChoice } from '../../features/queries/index.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
@@ -34,6 +36,7 @@ import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
 import type { History } from '../../features/workflows/history.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
+import type { Defaults } from './noted-defaults.ts'
 
 const checkedAtOnce = 32
 /** Of each type, so many entities with a snapshot are also replayed from their first event, if it is this near. */
@@ -81,6 +84,7 @@ interface TypeCheck {
   readonly found: TypeFindings
   /** The table that the release would keep in each store. */
   readonly tables: Map<CheckedStore, TableChoice>
+  fields?: FieldChanges
   readMs: number
   compared: number
 }
@@ -90,6 +94,8 @@ class ReleaseCheck {
   readonly #clock: Clock
   readonly #checkState: CheckOptions['checkState']
   readonly #types = new Map<string, TypeCheck>()
+  /** What the previous release has noted in each store. */
+  readonly #defaults = new Map<CheckedStore, ReadonlyMap<string, Defaults>>()
   /** The first segments of the apps' declared roots. */
   readonly #roots: ReadonlySet<string>
   /** An actor that an app spawns can have any path, so data without a type may belong to it. */
@@ -119,6 +125,7 @@ class ReleaseCheck {
     for (const head of others) await this.#checkUndefined(store, head)
     if (definition === undefined || entities.length === 0) return
     const check = this.#checkOf(type)
+    if (!this.#defaults.has(store)) this.#defaults.set(store, await readNotedDefaults(store))
     if (definition.spec.index !== undefined && store.indexes !== undefined && !check.tables.has(store))
       check.tables.set(
         store,
@@ -149,7 +156,8 @@ class ReleaseCheck {
         this.#checkOf(definition.name).found.note(`it ${warning}`)
     return [...this.#types]
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      .flatMap(([type, { found, tables, readMs }]) => {
+      .flatMap(([type, { found, tables, readMs, fields }]) => {
+        fields?.addRenames(found)
         const definition = this.#definitions.find(type)
         const missing = [...tables.values()].filter(({ own }) => own === undefined)
         const how = missing.every(({ previous }) => previous !== undefined)
@@ -173,7 +181,7 @@ class ReleaseCheck {
     store: CheckedStore,
     definition: ActorDefinition,
     head: JournalHead,
-    row: Pick<IndexRow, 'seq' | 'data'> | undefined,
+    row: Pick<IndexRow, 'id' | 'seq' | 'data'> | undefined,
   ): Promise<void> {
     const { id } = head
     const { found } = this.#checkOf(definition.name)
@@ -183,7 +191,10 @@ class ReleaseCheck {
     try {
       replay = await readEntity(store, entity, head)
       if (replay.conversion !== 'none' && definition.keepsState)
-        store.codec.encode({ replies: [['', replay.state]] }, 'store the converted state')
+        store.codec.encode(
+          { state: { version: 0, data: replay.state, isChecked: definition.isAtomic } },
+          'store the converted state',
+        )
     } catch (error) {
       if (Fault.is(error) && hasTrait(error, 'storage')) throw error
       found.entities++
@@ -213,8 +224,12 @@ class ReleaseCheck {
     const body = bodyOfWorkflow(definition)
     if (body === undefined) {
       // The shape of a cron job's state is Troupe's own.
-      if (!definition.understands('resolveStuck'))
-        for (const problem of shapeProblems(definition, replay, entity.fresh())) add(problem)
+      if (!definition.understands('resolveStuck')) {
+        const fields = (this.#checkOf(definition.name).fields ??= new FieldChanges(definition))
+        const [initial, previous] = [entity.fresh(), this.#defaults.get(store)?.get(definition.name)]
+        for (const problem of fields.take(id, replay, initial, previous)) add(problem)
+        for (const problem of shapeProblems(replay, initial)) add(problem)
+      }
       add(await this.#replayProblem(store, definition, head, replay))
       if (definition.version === 1 && definition.spec.upgrade !== undefined)
         add({

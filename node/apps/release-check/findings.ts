@@ -35,7 +35,7 @@ export class TypeFindings {
     this.type = type
   }
 
-  add(example: string, given: Problem): void {
+  add(example: string, given: Problem, count: number = 1): void {
     const keyOf = ({ level, unit, claim, line }: Problem): string => `${level} ${unit} ${claim} ${line}`
     const isFull = (): boolean =>
       [...this.#groups.values()].filter((group) => group.problem.level === given.level).length >=
@@ -45,7 +45,7 @@ export class TypeFindings {
         ? given
         : { level: given.level, claim: 'have other problems' }
     const group = this.#groups.get(keyOf(problem)) ?? { problem, example, count: 0 }
-    group.count++
+    group.count += count
     this.#groups.set(keyOf(problem), group)
   }
 

@@ -3,13 +3,13 @@ import { thrownLine } from '../../../runtime/faults/stack-head.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { copyData } from '../../../runtime/base/copy-data.ts'
 import { comparedFields, indexFieldsOf, rowFields } from '../../../runtime/durable/state/index-fields.ts'
-import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { decodeFields, indexFieldsMax, withoutFields } from '../../features/queries/index.ts'
 import { isPlainObject } from '../../../runtime/base/predicates.ts'
 import { tablesOf } from '../../../runtime/definitions/sql-tables.ts'
 import { cellsOf } from '../../features/sql/rows.ts'
+import { isIntactRow } from '../../features/queries/indexes/row-data.ts'
 import type { Viewer } from '../../../runtime/definitions/actor.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
@@ -41,29 +41,14 @@ const failure = (claim: string): Problem => ({
   claim: `${claim} (raise version, and give an upgrade)`,
 })
 
-/** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
-export function* shapeProblems(
-  { keepsState }: ActorDefinition,
-  { state, conversion, removed, addedFields, lacksFields }: Replay,
-  initial: unknown,
-): Generator<Problem> {
+/** Only top-level fields get their defaults, and nothing converts a field whose type has changed. */
+export function* shapeProblems({ state, conversion, removed }: Replay, initial: unknown): Generator<Problem> {
   if (!isPlainObject(initial)) return
   if (!isPlainObject(state)) {
     if (conversion === 'upgraded' && state === undefined)
       yield { level: 'failure', claim: 'have no state, because upgrade returns nothing' }
     return
   }
-  // Events rebuild a renamed field, unless they were deleted. An upgrade is the author's word on the new shape.
-  const isUnconverted = conversion !== 'upgraded' && (keepsState || lacksFields)
-  const [added] = isUnconverted ? addedFields : []
-  // A state that starts as an empty object is a dictionary.
-  for (const field of Object.keys(initial).length === 0 ? [] : Object.keys(state))
-    if (!Object.hasOwn(initial, field))
-      yield added === undefined
-        ? warning(`have the field "${escapeText(field, 64)}", which state() lacks`)
-        : failure(
-            `have the field "${escapeText(field, 64)}", which state() lacks, and would start "${added}" at its default`,
-          )
   for (const field of removed ?? [])
     if (Object.hasOwn(initial, field) && !Object.hasOwn(state, field))
       yield warning(`were stored without the field "${field}", so it gets no default`)
@@ -103,7 +88,7 @@ export function indexProblem(
   definition: ActorDefinition,
   { state, seq }: Replay,
   codec: CommitCodec,
-  row: (Pick<IndexRow, 'seq' | 'data'> & { readonly ignored: readonly string[] }) | undefined,
+  row: (Pick<IndexRow, 'id' | 'seq' | 'data'> & { readonly ignored: readonly string[] }) | undefined,
 ): Problem | undefined {
   if (definition.spec.index === undefined) return undefined
   try {
@@ -111,7 +96,7 @@ export function indexProblem(
     if (comparedFields(definition, fields).length > indexFieldsMax)
       return { level: 'failure', claim: `have more than ${indexFieldsMax} index fields` }
     codec.encode({ events: [['', fields, 0]] }, 'store the fields')
-    if (row?.seq !== seq) return undefined
+    if (row?.seq !== seq || !isIntactRow(row)) return undefined
     const stored = withoutFields(row.data && decodeFields(codec, row.data), row.ignored)
     return payloadDigest(stored) === payloadDigest(withoutFields(fields, row.ignored))
       ? undefined

@@ -5,6 +5,7 @@ import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { Mark } from './change-position.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'
+import type { DurableTimer } from '../../../runtime/durable/delivery-state.ts'
 
 export interface WalkRequest {
   readonly type: string
@@ -17,6 +18,8 @@ export interface WalkRequest {
   /** Lists each head without reading its records, so also those of entities without a state. */
   readonly onlyHeads?: boolean
   readonly withStates?: boolean
+  /** Adds what `export` needs besides the state, and also lists an entity that has only timers of the app. */
+  readonly withTimers?: boolean
   /** Names the transaction of each prepared entity, and lists such an entity even if it has no state yet. */
   readonly withPrepared?: boolean
   readonly ignoresConversions?: boolean
@@ -32,6 +35,8 @@ export interface WalkedEntity extends Pick<JournalHead, 'seq' | 'atMs'> {
   readonly needsConversion?: boolean
   readonly prepared?: string
   readonly hasNoState?: boolean
+  readonly timers?: readonly DurableTimer[]
+  readonly erasedAtMs?: number | undefined
   /** Why its state cannot be read. */
   readonly fault?: FaultRecord
 }

@@ -9,6 +9,8 @@ import { duePaths, entityKeyOf, headPage, headsAt, readEntity, storedEntity } fr
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
 import { preparedTimer } from '../../../runtime/protocol/transaction-messages.ts'
 import { walkCall } from './change-calls.ts'
+import { erasedAtMs } from '../../../runtime/durable/state/erasure-mark.ts'
+import { isSystemTimer } from '../../../runtime/durable/timers/durable-timer.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
@@ -101,7 +103,10 @@ export class EntityWalk {
       )
       for (const entity of read.flat()) {
         bytes += durability.codec.encode(
-          { replies: [['', entity.state]] },
+          {
+            state: { version: 0, data: entity.state, shared: [], isChecked: true },
+            timers: entity.timers ?? [],
+          },
           `list "${entity.path}"`,
         ).byteLength
         const last = entities.at(-1)
@@ -137,7 +142,7 @@ async function walked(
   durability: Durability,
   definition: ActorDefinition,
   head: JournalHead,
-  { withStates = false, withPrepared = false, ignoresConversions = false }: WalkRequest,
+  { withStates = false, withTimers = false, withPrepared = false, ignoresConversions = false }: WalkRequest,
 ): Promise<WalkedEntity[]> {
   const [path, listed] = [head.id, listedOf(head)]
   try {
@@ -157,13 +162,17 @@ async function walked(
       const { id } = prepared.payload as Prepared
       return [{ ...listed, seq: replay.seq, prepared: id, state: replay.state, hasNoState: !replay.hasData }]
     }
-    return replay.hasData
+    const timers = withTimers
+      ? [...replay.deliveryState.timers.values()].filter((one) => !isSystemTimer(one))
+      : []
+    return replay.hasData || timers.length > 0
       ? [
           {
             ...listed,
             seq: replay.seq,
             needsConversion,
             ...(withStates && { state: replay.state, version: definition.version }),
+            ...(withTimers && { timers, erasedAtMs: erasedAtMs(replay.deliveryState) }),
           },
         ]
       : []

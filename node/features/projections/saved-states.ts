@@ -98,6 +98,8 @@ export class SavedStates {
     if (commit.patch !== undefined) {
       const { past } = chain
       chain.past = past instanceof Replay ? past : this.#replayOf(past)
+      // The records in between were seen, and have changed no state.
+      chain.past.seq = chain.seq
       chain.past.take(record, { patch: commit.patch }, true)
     }
     chain.seq = seq

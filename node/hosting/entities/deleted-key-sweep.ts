@@ -1,6 +1,5 @@
 // Finds the entities that were forgotten before their keys had an expiry timer, and has them set one. It runs once for
 // a journal, slowly, and goes on after a restart.
-import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { pingName } from '../../../runtime/protocol/system-messages.ts'
@@ -9,8 +8,8 @@ import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { DeliveryState } from '../../../runtime/durable/delivery-state.ts'
 import { commitOf } from '../../../runtime/durable/state/replay.ts'
 import { lacksTimedExpiry } from '../../../runtime/durable/keys/key-expiry.ts'
-import { appendTo } from '../../../runtime/durable/stream-writes.ts'
 import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
+import { readLocalNote, writeLocalNote } from '../../journal/local-note.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
@@ -19,8 +18,7 @@ const firstPauseMs = 600_000
 const headsPerPage = 200
 /** A journal with fewer pages stores no progress, and is simply read again after each start. */
 const pagesPerSave = 10
-/** No projection can have this name. Like a checkpoint, the stream is neither replicated nor read as events. */
-const progressId = `${checkpointPrefix}$deleted-keys`
+const progressNote = 'deleted-keys'
 
 interface Progress {
   readonly after?: string | undefined
@@ -74,7 +72,7 @@ export class DeletedKeySweep {
     const progress = heads.length === 0 ? { isDone: true } : { after: heads.at(-1)?.id }
     this.#pages++
     if (heads.length === 0 ? this.#pages > pagesPerSave : this.#pages % pagesPerSave === 0)
-      await this.#save(progress)
+      await writeLocalNote(durability, progressNote, progress, host.clock.wall())
     this.#progress = progress
   }
 
@@ -91,20 +89,8 @@ export class DeletedKeySweep {
   }
 
   async #load(): Promise<Progress> {
-    const { journal, codec } = this.#deps.durability
-    const [record] = await journal.read(progressId, (await journal.head(progressId))?.seq ?? 0, 1)
-    if (record === undefined) return {}
-    this.#pages = pagesPerSave
-    return codec.decode(record.body).state?.data as Progress
-  }
-
-  async #save(data: Progress): Promise<void> {
-    const { journal, codec } = this.#deps.durability
-    const { epoch, seq } = await journal.recover(progressId, undefined, () => {})
-    const body = codec.encode({ state: { version: 1, data } }, 'store the progress of a sweep')
-    const record = { id: progressId, epoch, seq: seq + 1, keepFrom: seq + 1, body, tags: [] }
-    await appendTo(journal, { ...record, kind: 'whole', atMs: this.#deps.host.clock.wall() }).finally(() =>
-      journal.release(progressId, epoch),
-    )
+    const progress = (await readLocalNote(this.#deps.durability, progressNote)) as Progress | undefined
+    if (progress !== undefined) this.#pages = pagesPerSave
+    return progress ?? {}
   }
 }

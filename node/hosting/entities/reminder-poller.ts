@@ -25,8 +25,8 @@ export interface ReminderPollerDeps {
   /** Entities that the first poll activates ahead of their time. */
   readonly early?: { readonly byMs: number; includes(path: string): boolean }
   readonly stuck?: { isResting(path: string): boolean; isElsewhere?(path: string): boolean }
-  /** Takes a step after each poll. It returns whether it has more to do. */
-  readonly keySweep?: { step(): Promise<boolean> } | undefined
+  /** Each takes a step after each poll, and returns whether it has more to do. */
+  readonly sweeps?: readonly { step(): Promise<boolean> }[] | undefined
 }
 
 interface Scan {
@@ -102,7 +102,7 @@ export class ReminderPoller {
       const pauseMs = isPartial || sweep.woken.length > 0 ? 0 : (next?.wakeMs ?? Infinity) - nowMs
       this.#pollIn(Math.min(reminderPollMsMax, Math.max(reminderPollMsMin, pauseMs)))
       await this.#hurry(sweep)
-      if ((await this.#deps.keySweep?.step()) === true) this.#pollIn(reminderPollMsMin)
+      for (const other of this.#deps.sweeps ?? []) if (await other.step()) this.#pollIn(reminderPollMsMin)
     } catch {
       // Journal failures are reported to writers, and a closed journal is not an error here.
       this.#pollIn(reminderPollMsMax)

@@ -2,8 +2,7 @@
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { isJournalId } from '../../../runtime/durable/keys/key-archive.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
-import { isRef } from '../../../runtime/messaging/ref.ts'
-import { toExactJson } from '../../../transports/codec/exact-json.ts'
+import { jsonOfBody } from './commit-json.ts'
 import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 
@@ -84,7 +83,7 @@ export function endText(end: ExportEnd): string {
 function commitText(body: Uint8Array, codec: CommitCodec): string | undefined {
   if (body.byteLength === 0) return undefined
   try {
-    const text = `"commit":${JSON.stringify(toExactJson(codec.decode(body), isRef))}`
+    const text = `"commit":${JSON.stringify(jsonOfBody(codec, body))}`
     return text.length < exportLineMax / 2 ? text : undefined
   } catch {
     // Undecodable bodies are preserved as bytes.

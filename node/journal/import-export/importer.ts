@@ -3,10 +3,11 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { AppendBatch, batchRecordsMax } from './append-batch.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
-import { fromExactJson, toExactJson } from '../../../transports/codec/exact-json.ts'
+import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { RecordCache } from './record-cache.ts'
 import { columnOf, malformed, parseLine } from './export-line.ts'
 import { ImportTable } from './system-import-table.ts'
+import { bodyOfJson } from './commit-json.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 import type { JournalAdminContext } from '../maintenance/admin-context.ts'
 import type { RecordLine } from './export-line.ts'
@@ -226,14 +227,8 @@ export class Importer {
   /** @throws {Fault} `export-malformed` if the commit is invalid */
   #bodyOf({ id, seq, body, commit }: RecordLine, { text, number }: LinePlace): Uint8Array {
     if (body !== undefined) return body
-    const { codec, refAt } = this.#journalAdmin
     try {
-      const value = fromExactJson(commit, refAt)
-      if (typeof value !== 'object' || value === null) throw new TypeError('not a commit')
-      const bytes = codec.encode(value, `import record ${seq} of "${id}"`).slice()
-      // The file is untrusted: validate by decoding.
-      codec.decode(bytes)
-      return bytes
+      return bodyOfJson(this.#journalAdmin, commit, `import record ${seq} of "${id}"`)
     } catch (error) {
       throw malformed(number, columnOf(text, 'commit'), describeThrown(error).message)
     }

@@ -23,6 +23,8 @@ import { DirectChangeCheck } from './direct-change-check.ts'
 import { SavedState } from './saved-state.ts'
 import { storedCopy } from '../state/stored-copy.ts'
 import { encryptKeptReplies, stageTimedExpiry } from '../keys/key-expiry.ts'
+import { checkStorable } from '../state/storable.ts'
+import { stageErasureMark } from '../state/erasure-mark.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -30,7 +32,7 @@ import type { VolatileEffect } from '../../protocol/volatile-effect.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope, Outcome } from '../../protocol/envelope.ts'
-import type { AtomicContext, Staged } from '../durable-context.ts'
+import type { AtomicContext, Staged, ReplacingChange } from '../durable-context.ts'
 import type { Gate, OutputGate } from '../../messaging/output-gate.ts'
 import type { SavedChange } from './saved-state.ts'
 
@@ -61,17 +63,22 @@ export class Atomic implements AtomicContext, WriteMode {
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
   #lent: LentState | undefined = undefined
-  /** The last change of this activation whose record has left a replaced state in the journal. */
-  #appendedChange: Pick<NewRecord, 'cause' | 'atMs'> | undefined = undefined
+  /** The last change whose record has left a replaced state in the journal. */
+  #appendedChange: ReplacingChange | undefined
   readonly #mutations: MutationCheck | undefined
 
-  constructor(cell: Cell, stored: StoredState, gate: OutputGate) {
+  constructor(cell: Cell, stored: StoredState, gate: OutputGate, replacedBy?: ReplacingChange) {
+    this.#appendedChange = replacedBy
     this.#cell = cell
     this.#log = stored.log
     this.#stored = stored
     this.gate = gate
     this.#saved = cell.definition.keepsState ? new SavedState(cell, stored) : undefined
     this.#mutations = cell.host.isStrict && !cell.definition.keepsState ? new MutationCheck(cell) : undefined
+  }
+
+  get replacedBy(): ReplacingChange | undefined {
+    return this.#appendedChange
   }
 
   get mayRunAhead(): boolean {
@@ -139,7 +146,11 @@ export class Atomic implements AtomicContext, WriteMode {
     if (this.open !== undefined && this.isLocked) {
       this.#endHandler(this.open)
       // The next handler of the transaction must not change what the last one has put into the state.
-      if (this.open.envelope.name !== lockedName) this.#saved?.detach(this.open.emptyState)
+      try {
+        if (this.open.envelope.name !== lockedName) this.#saved?.detach(this.open.emptyState)
+      } catch (error) {
+        this.open.failure ??= { error }
+      }
       return Object.assign(this.open, { envelope })
     }
     this.#mutations?.check('Code that shares an object with this entity', this.#cell.state)
@@ -197,8 +208,9 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#beforeEvents()
     open.events ??= []
     try {
-      this.#refuseDirectChange(open)
+      this.#refuseDirectChange(open, 'before-events')
       for (const [name, payload, version] of events) {
+        checkStorable(payload, `persist "${name}" in "${cell.path}"`, { name: 'payload' })
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
         const of = { definition: cell.definition, id: cell.path }
@@ -212,6 +224,7 @@ export class Atomic implements AtomicContext, WriteMode {
             },
           )
         cell.state = next
+        this.#directChanges?.follow((state) => appliedTo(state, of, 0, [name, storedCopy(payload), version]))
       }
     } catch (error) {
       // The event may be half applied.
@@ -269,6 +282,7 @@ export class Atomic implements AtomicContext, WriteMode {
   /** The open change in a form that can be stored, unless there is none. @throws {Fault} it cannot be committed */
   describeChange(): { readonly body: Uint8Array; readonly forgets: boolean } | undefined {
     const { open } = this
+    if (open !== undefined) this.#endHandler(open)
     if (open?.failure !== undefined) throw open.failure.error
     const saved = open && (this.#saved?.close(open.emptyState).change ?? this.#createdState(open))
     if (open === undefined || (saved === undefined && !open.hasEffects)) return undefined
@@ -412,6 +426,7 @@ export class Atomic implements AtomicContext, WriteMode {
       if (isWhole && !this.#cell.definition.keepsState) encryptKeptReplies(this.#cell, kept())
       if (!hasState) stageTimedExpiry(this.#cell, kept())
     }
+    if (log.willHaveData === false) stageErasureMark(log.owner)
     const staged = log.owner.takeStaged()
     let cause = (events ?? saved) && this.#cause()
     if (!isWhole && !this.#isWholeDue(saved, staged)) {
@@ -472,9 +487,10 @@ export class Atomic implements AtomicContext, WriteMode {
     const { incarnation } = cell
     this.#endHandler(this.#opened)
     const { hasUsedResources } = this.#opened
-    if (this.#hasAppliedEvents) {
-      const { state } = await this.#stored.reread()
+    if (this.#hasAppliedEvents || this.#saved?.canUndo === false) {
+      const { state, hasData } = await this.#stored.reread()
       if (cell.incarnation === incarnation) cell.state = state
+      this.#saved?.reset(!hasData)
     } else if (this.#saved !== undefined) cell.state = this.#saved.undo()
     this.open = undefined
     this.#mutations?.accept()
@@ -487,7 +503,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const [cell, open] = [this.#cell, this.#opened]
     open.unseen = undefined
     if (this.#saved === undefined) {
-      this.#directChanges ??= new DirectChangeCheck(cell.definition, cell.host.isStrict)
+      this.#directChanges ??= new DirectChangeCheck()
       this.#directChanges.lend(open.envelope.name, cell.state)
       return cell.state
     }
@@ -515,7 +531,7 @@ export class Atomic implements AtomicContext, WriteMode {
   #endHandler(open: OpenMessage): void {
     this.#endWatch(open)
     try {
-      this.#refuseDirectChange(open)
+      this.#refuseDirectChange(open, 'at-end')
     } catch (error) {
       open.failure ??= { error }
     }
@@ -523,8 +539,8 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   /** @throws {Fault} `event-failed` */
-  #refuseDirectChange(open: OpenMessage): void {
-    const handler = this.#directChanges?.culprit(this.#cell.state)
+  #refuseDirectChange(open: OpenMessage, when: 'before-events' | 'at-end'): void {
+    const handler = this.#directChanges?.culprit(this.#cell.state, when)
     if (handler === undefined) return
     // The undo must read the state from the journal again.
     open.events ??= []

@@ -2,14 +2,17 @@
 //
 // A small state is kept encoded, and each change stores it whole. A large state is kept as a tree, and a change stores a
 // patch. A patch follows only a whole state that this activation has stored, so it never meets a converted one.
+// In both forms, what a handler has left gets the verdict of `checkStorable` before anything else reads it.
 import { warnOnce } from '../../cell/diagnostics/warn-once.ts'
 import { recordBytesMax } from '../../contracts/journal.ts'
-import { Fault } from '../../faults/fault.ts'
 import { copyData } from '../../base/copy-data.ts'
 import { patchPolicy, recordsPerChainMost } from '../state/patches/policy.ts'
 import { StateTree } from '../state/patches/state-tree.ts'
 import { UnfitState } from '../state/patches/tree-builder.ts'
 import { storedCopy } from '../state/stored-copy.ts'
+import { checkStorable, storedValuesMost } from '../state/storable.ts'
+import { invariant } from '../../base/invariant.ts'
+import { payloadNodesMax } from '../../protocol/payload.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Commit, StatePatch } from '../../contracts/commit.ts'
 import type { Difference } from '../state/patches/state-tree.ts'
@@ -48,10 +51,20 @@ export class SavedState {
   #patchBytesLeft: number | undefined = undefined
   #retryAfter = 0
   #messagesUntilRetry = 0
+  /** Higher than the usual limit only for a state that was stored with more values. Such a state cannot grow. */
+  #valuesMax = payloadNodesMax
+  /** Whether the committed state is what `state()` has returned, and not one that is stored. */
+  #isInitial: boolean
 
   constructor(cell: Cell, stored: StoredState) {
     this.#cell = cell
     this.#stored = stored
+    this.#isInitial = stored.log.hasData === false
+  }
+
+  /** False if `begin` has failed. Only the journal then has the committed state. */
+  get canUndo(): boolean {
+    return this.#committed !== undefined
   }
 
   /** Whether the next change may be a patch, which a record without a change must not prevent. */
@@ -63,11 +76,11 @@ export class SavedState {
     )
   }
 
-  /** Call before a message. An entity that gets only one does not pay for a tree. @throws {Fault} those of `encode` */
+  /** Call before a message. An entity that gets only one does not pay for a tree. @throws {Fault} those of `whole` */
   begin(): void {
     const committed = this.#committed
     if (committed instanceof StateTree) return
-    if (committed === undefined) return void (this.#committed = new Uint8Array(this.encode(this.#own())))
+    if (committed === undefined) return this.#adopt()
     if (committed.length < patchPolicy.stateBytesLeast || this.#stored.log.willHaveData === false) return
     if (this.#messagesUntilRetry-- > 0) return
     const tree = StateTree.of(this.#cell.state)
@@ -95,14 +108,14 @@ export class SavedState {
     return copyData(state, { isFrozen: true })
   }
 
-  /** Within a transaction: takes the state away from the handler that has just run. */
+  /** Within a transaction: takes the state away from the handler that has just run. @throws {Fault} `payload-unencodable` */
   detach(emptyState: Uint8Array | undefined): void {
     const [tree, difference] = this.#compare(emptyState)
     if (tree !== undefined) this.#cell.state = tree.advance(difference)
     else this.#own()
   }
 
-  /** @param emptyState as `forget` left the state, if the message has called it @throws {Fault} those of `encode` */
+  /** @param emptyState as `forget` left the state, if the message has called it @throws {Fault} those of `whole` */
   isChanged(emptyState: Uint8Array | undefined): boolean {
     const [tree, difference] = this.#compare(emptyState)
     return tree === undefined
@@ -110,9 +123,13 @@ export class SavedState {
       : tree.changesWith(difference).length > 0
   }
 
-  /** The open change. It can still be undone afterwards. @throws {Fault} those of `encode` */
+  /** The open change. It can still be undone afterwards. @throws {Fault} those of `whole` */
   close(emptyState: Uint8Array | undefined): Closing {
     const cell = this.#cell
+    invariant(
+      !this.#isInitial || emptyState !== undefined || this.#stored.log.willHaveData !== true,
+      'The initial state of an entity was about to replace its stored state',
+    )
     const [tree, difference] = this.#compare(emptyState)
     if (tree === undefined) {
       const retired = this.#own()
@@ -126,13 +143,14 @@ export class SavedState {
     if (patched !== undefined) return { change: patched, retired, difference }
     // The record reads the state in memory, which `index` must not have changed by then.
     cell.state = tree.advance(difference)
-    const change = changes.length === 0 ? undefined : this.whole({ ...this.#stored.current(), shared: [] })
+    const change = changes.length === 0 ? undefined : this.#whole({ ...this.#stored.current(), shared: [] })
     return { change, retired, difference: { ...difference, change: undefined } }
   }
 
   /** The record has been appended. */
   commit({ change, difference }: Closing, emptyState: Uint8Array | undefined): void {
     const committed = this.#committed
+    if ((change ?? emptyState) !== undefined) this.#isInitial = change === undefined
     if (committed instanceof StateTree && difference !== undefined)
       this.#cell.state = committed.commit(difference)
     else this.#committed = change?.body ?? emptyState ?? committed
@@ -148,40 +166,51 @@ export class SavedState {
     } else if (emptyState !== undefined) this.#patchBytesLeft = undefined
   }
 
-  /** The committed state, after a message has failed. */
+  /** The committed state, after a message has failed. Call only if `canUndo`. */
   undo(): unknown {
     const committed = this.#committed
-    if (committed instanceof StateTree) return committed.undo()
-    const { definition, args } = this.#cell
-    return committed === undefined ? definition.spec.state?.(...args) : this.#decode(committed)
+    invariant(committed !== undefined, 'An entity was undone without a committed state')
+    return committed instanceof StateTree ? committed.undo() : this.#decode(committed)
   }
 
-  /** The state in memory has been replaced between messages. */
-  reset(): void {
+  /** The state in memory has been replaced by a stored one, or by the initial one if `isInitial`. */
+  reset(isInitial: boolean = false): void {
     this.#committed = this.#patchBytesLeft = undefined
+    this.#isInitial = isInitial
   }
 
-  /** @throws {Fault} those of `encode` */
-  whole(state?: Commit['state']): SavedChange & { readonly body: Uint8Array } {
-    return { body: new Uint8Array(this.encode(state)) }
+  /** The state in memory. @throws {Fault} `payload-unencodable` `payload-too-large` */
+  whole(): SavedChange & { readonly body: Uint8Array } {
+    this.#check()
+    return this.#whole(this.#stored.current())
   }
 
-  /** @returns bytes that are good until the next call @throws {Fault} `payload-unencodable` `payload-too-large` */
-  encode(state: NonNullable<Commit['state']> = this.#stored.current()): Uint8Array {
-    const { host, path } = this.#cell
-    try {
-      return this.#stored.log.owner.durability.codec.encode({ state }, `store the state of "${path}"`)
-    } catch (error) {
-      const problem =
-        Fault.is(error) && error.code === 'payload-unencodable' && host.findPayloadProblem(state.data)
-      if (!problem) throw error
-      const field = problem.path.replace(/^\$/, 'state')
-      throw new Fault(
-        'payload-unencodable',
-        `Cannot store the state of "${path}": ${field} is ${problem.what}`,
-        { hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.' },
-      )
-    }
+  #whole(state: NonNullable<Commit['state']>): SavedChange & { readonly body: Uint8Array } {
+    return { body: new Uint8Array(this.#encode(state)) }
+  }
+
+  /** @returns bytes that are good until the next call @throws {Fault} `payload-too-large` */
+  #encode(state: NonNullable<Commit['state']> = this.#stored.current()): Uint8Array {
+    return this.#stored.log.owner.durability.codec.encode(
+      { state: { ...state, isChecked: true } },
+      this.#attempt,
+    )
+  }
+
+  get #attempt(): string {
+    return `store the state of "${this.#cell.path}"`
+  }
+
+  /** Makes the state in memory the committed one. */
+  #adopt(): void {
+    const values = this.#check(this.#isInitial ? payloadNodesMax : storedValuesMost)
+    this.#valuesMax = Math.max(payloadNodesMax, values)
+    this.#committed = this.#whole(this.#own()).body
+  }
+
+  /** @returns how many values the state in memory has */
+  #check(valuesMax = this.#valuesMax): number {
+    return checkStorable(this.#cell.state, this.#attempt, { valuesMax })
   }
 
   /** Undefined unless the state in memory is the tree itself. */
@@ -191,6 +220,7 @@ export class SavedState {
   }
 
   #compare(emptyState: Uint8Array | undefined): [StateTree, Difference] | [undefined, UnfitState?] {
+    if (this.#treeInUse === undefined) this.#check()
     const tree = this.#committed
     if (!(tree instanceof StateTree) || emptyState !== undefined) return [undefined]
     const difference = tree.compare(this.#cell.state)
@@ -201,7 +231,7 @@ export class SavedState {
   #wholeChange(emptyState: Uint8Array | undefined, state?: Commit['state']): SavedChange | undefined {
     const before = emptyState ?? this.#committed
     if (before === undefined) return undefined
-    const bytes = this.encode(state)
+    const bytes = this.#encode(state)
     const isSame = before instanceof Uint8Array && Buffer.compare(bytes, before) === 0
     return isSame ? undefined : { body: new Uint8Array(bytes) }
   }
@@ -214,7 +244,7 @@ export class SavedState {
       const bytes = this.#stored.log.encode(0, { patch }).byteLength + recordOverheadBytes
       return bytes <= (this.#patchBytesLeft ?? 0) ? { patch, bytes } : undefined
     } catch {
-      // The patch is nested too deeply, or the whole state has the same problem and reports it with its path.
+      // The patch is nested too deeply, or is too large.
       return undefined
     }
   }
@@ -233,12 +263,7 @@ export class SavedState {
   #own(): NonNullable<Commit['state']> {
     const cell = this.#cell
     const [retired, facts] = [this.#stored.current(), { values: 0, mayRepeat: false }]
-    try {
-      cell.state = storedCopy(cell.state, facts)
-    } catch {
-      // The codec explains what is wrong with this state.
-      return retired
-    }
+    cell.state = storedCopy(cell.state, facts)
     // This saves the codec its own search for repeated objects, which costs as much as the copy.
     return facts.mayRepeat ? retired : { ...retired, shared: [] }
   }

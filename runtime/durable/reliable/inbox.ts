@@ -12,6 +12,7 @@ import { Envelope } from '../../protocol/envelope.ts'
 import { outsideOfActors } from '../../cell/context.ts'
 import { refAt } from '../../messaging/ref.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
+import { erasureMark } from '../state/erasure-mark.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { Fault } from '../../faults/fault.ts'
 import type { Postponed } from '../../protocol/envelope.ts'
@@ -210,7 +211,7 @@ async function findFormer(cell: Cell, durable: DurableContext, from: string): Pr
   if (deliveryState.handled.size + ahead.length >= recentPeersMax) await gate?.opened()
   if (deliveryState.handled.size >= recentPeersMax) {
     const older = [...deliveryState.handled]
-      .filter(([path]) => path !== formerPeers)
+      .filter(([path]) => path !== formerPeers && path !== erasureMark)
       .slice(0, -recentPeersMax / 4)
     await archive.addMarks(older, cell.host.clock.wall())
     deliveryState.dropSenders(older.map(([path]) => path))

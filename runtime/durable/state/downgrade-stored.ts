@@ -43,7 +43,7 @@ export async function downgradeStored(
         runHook(host, () => take(record, isChecked))
       }),
     )
-    expandPreparedPatch(replay.deliveryState, replay.written, codec)
+    expandPreparedPatch(replay.deliveryState, replay, codec)
     const timer = replay.deliveryState.timers.get(preparedTimer)
     if (source.claim === undefined || !(found.newerState || found.events || timer !== undefined)) return
     const older = (data: unknown) => ({ version, data: runHook(host, () => spec.downgrade?.(data, version)) })

@@ -10,9 +10,13 @@ import { addNewFields, gainsFields, pickFields, fieldsOf, initialState } from '.
 import { payloadForReader } from './shared-objects.ts'
 import { copyData } from '../../base/copy-data.ts'
 import { patchedState } from './patches/apply.ts'
+import { checkStorable, storedValuesMost, valuesMaxAfter } from './storable.ts'
+import { describeThrown } from '../../faults/thrown.ts'
+import { numberingSpan } from '../../contracts/journal.ts'
 import type { ActorDefinition } from '../../definitions/definition.ts'
 import type { Commit, CommitCodec, JournalEvent, CommitCause, StatePatch } from '../../contracts/commit.ts'
 import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
+import type { ReplacingChange } from '../durable-context.ts'
 
 /** The actor being replayed. */
 export interface ReplayOf {
@@ -27,7 +31,7 @@ export interface StoredActor extends ReplayOf {
   readonly ignoresConversions?: boolean
 }
 
-export type StoredRecord = Pick<JournalRecord, 'kind' | 'seq' | 'body'>
+export type StoredRecord = Pick<JournalRecord, 'kind' | 'seq' | 'body'> & { readonly atMs?: number }
 
 /**
  * Supplies an actor's records in order, from its newest snapshot or from the first that is kept.
@@ -140,6 +144,9 @@ export class Replay {
   removed: readonly string[] | undefined = undefined
   /** The last saved state as it was written, with its patches. An upgrade and new fields come afterwards. */
   written: Commit['state'] = undefined
+  /** A record is lost since the last whole state, so later patches were made for another state than `written`. */
+  hasLostBase = false
+  replacedBy: ReplacingChange | undefined = undefined
   readonly deliveryState: DeliveryState = new DeliveryState()
   readonly #actor: StoredActor
   readonly #from: 'snapshot' | 'start'
@@ -163,11 +170,16 @@ export class Replay {
     this.state = actor.fresh()
   }
 
-  take({ kind, seq }: Pick<StoredRecord, 'kind' | 'seq'>, commit: Commit, isChecked = false): void {
+  take({ kind, seq, atMs }: Omit<StoredRecord, 'body'>, commit: Commit, isChecked = false): void {
     const { definition } = this.#actor
     this.#hasNewerRecords ||= ((commit.converted ?? commit.state)?.version ?? 0) > definition.version
     if ((commit.events ?? commit.converted) !== undefined || kind === 'snapshot') this.#restoreWritten()
     if (this.seq === 0) this.snapshotSeq = seq - 1
+    if (kind !== 'commit' || commit.converted !== undefined) this.replacedBy = undefined
+    else if (this.hasData && (commit.state ?? commit.patch) !== undefined)
+      this.replacedBy = { cause: commit.cause, atMs }
+    if (kind !== 'commit' || commit.state !== undefined) this.hasLostBase = false
+    else if (this.written !== undefined) this.hasLostBase ||= (seq - this.seq - 1) % numberingSpan !== 0
     if (kind === 'commit') {
       this.#isDeliveryStateWhole &&= isChecked || seq === this.seq + 1
       this.hasGap ||= !this.#isDeliveryStateWhole
@@ -262,7 +274,8 @@ export class Replay {
   }
 
   #takePatch(patch: StatePatch): void {
-    const { written } = this
+    const { written, hasLostBase } = this
+    if (hasLostBase) return
     // Later patches must not meet a state that is half changed.
     this.written = this.#unrestoredSeq = undefined
     try {
@@ -307,14 +320,19 @@ export class Replay {
 
   /** @param values has the values of new fields @returns whether the factory has added fields */
   #restore(stored: NonNullable<Commit['state']>, fresh: unknown, values: unknown, seq: number): boolean {
+    const { definition, id } = this.#actor
+    const isEntityState = definition.isAtomic && definition.keepsState
+    const isUpgrade = stored.version !== definition.version
+    const valuesMax = isEntityState && isUpgrade ? valuesMaxAfter(stored.data) : storedValuesMost
     this.state = restoredState(this.#actor, seq, stored, fresh)
     this.removed = stored.removed
     this.addedFields = gainsFields(fresh, stored.removed)
       ? addNewFields(this.state, values, stored.removed)
       : []
     const hasNewFields = this.addedFields.length > 0
-    if (stored.version !== this.#actor.definition.version) this.conversion = 'upgraded'
+    if (isUpgrade) this.conversion = 'upgraded'
     else this.conversion = hasNewFields ? 'added-fields' : 'none'
+    if (isEntityState && this.conversion !== 'none') checkConverted(this.state, id, valuesMax)
     return hasNewFields
   }
 
@@ -344,6 +362,18 @@ export class Replay {
       this.state = { ...this.state, ...(pickFields(replayed, this.#unconverted) as object) }
     // After a rollback, no event function keeps the newer release's fields current, so a snapshot must not store them.
     if (isReplayed && conversion !== 'upgraded') this.state = pickFields(this.state, fieldsOf(replayed))
+  }
+}
+
+/** Every reader refuses such a state, so the records stay as they are for a corrected release. */
+function checkConverted(state: unknown, id: string, valuesMax: number): void {
+  try {
+    checkStorable(state, 'store the converted state', { valuesMax })
+  } catch (error) {
+    throw new Fault('upgrade-failed', `Cannot recover "${id}": ${describeThrown(error).message}`, {
+      hint: 'Correct upgrade or state(). The stored state is unchanged.',
+      cause: error,
+    })
   }
 }
 

@@ -5,6 +5,7 @@ import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
 import { removedFields, shapeOf } from './state-fields.ts'
 import { findSharedObjects } from './shared-objects.ts'
+import { checkStorable, storedValuesMost } from './storable.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { IndexFields } from '../../contracts/query.ts'
@@ -60,7 +61,10 @@ export class StoredState {
   current(): NonNullable<Commit['state']> {
     const { definition, args, state } = this.#cell
     this.#initialShape ??= shapeOf(definition.spec.state?.(...args))
-    return { version: definition.version, data: state, removed: removedFields(state, this.#initialShape) }
+    const removed = removedFields(state, this.#initialShape)
+    // Such an entity checks each state before it becomes the committed one.
+    const isChecked = definition.isAtomic && definition.keepsState
+    return { version: definition.version, data: state, removed, isChecked }
   }
 
   /** Call while the state is as the factory returned it, which may differ from call to call. */
@@ -91,16 +95,15 @@ export class StoredState {
     }
   }
 
-  /** The record that keeps the state in memory as a conversion, if it can be stored. */
+  /** The record that keeps the state in memory as a conversion, if it can be stored. @throws {Fault} `payload-unencodable` */
   conversion(): NewRecord | undefined {
-    const { host, definition, state } = this.#cell
+    const { host, definition, state, path } = this.#cell
     if (!storesConversions(definition)) return undefined
-    if (
-      this.log.willHaveData === false ||
-      this.snapshotSeq === 'forgotten' ||
-      host.findPayloadProblem(state) !== undefined
-    )
-      return undefined
+    if (this.log.willHaveData === false || this.snapshotSeq === 'forgotten') return undefined
+    // Only with events can a state that is not stored be rebuilt.
+    if (definition.isAtomic && definition.keepsState)
+      checkStorable(state, `convert "${path}"`, { valuesMax: storedValuesMost })
+    else if (host.findPayloadProblem(state) !== undefined) return undefined
     this.#conversionSeq = this.log.appendedSeq + 1
     return { kind: 'commit', commit: { converted: this.current() }, staged: undefined }
   }

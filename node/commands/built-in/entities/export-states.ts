@@ -9,6 +9,7 @@ import { option, text } from '../../framework/parameters.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Command } from '../../framework/define.ts'
 import type { EntityChange } from '../../../features/changes/entity-changes.ts'
+import type { DurableTimer } from '../../../../runtime/durable/delivery-state.ts'
 
 export const exportStates: Command<
   { readonly type: string; readonly after: string | undefined; readonly since: string | undefined },
@@ -17,7 +18,7 @@ export const exportStates: Command<
   name: 'export',
   summary: "Write the current state of each of a type's entities as a line of JSON.",
   details:
-    'It activates no entity. It is no snapshot: each state is read when its turn comes. Dates, maps, sets and bytes are written as over HTTP, such as {"$date":"…"}. An entity that cannot be read ends it with a fault. ' +
+    'A line also has the entity\'s timers, except with --since. It activates no entity. It is no snapshot: each state is read when its turn comes. Dates, maps, sets and bytes are written as over HTTP, such as {"$date":"…"}. An entity that cannot be read ends it with a fault. ' +
     'With --since, a line {"reset":true} says that every entity follows, a deletion has "deleted":true, and ' +
     'the last line has the "position" for the next --since.',
   role: 'operate',
@@ -44,13 +45,18 @@ export const exportStates: Command<
     const request = {
       type,
       withStates: true,
+      withTimers: true,
       after: after === undefined ? undefined : entityPath({ name: type }, after),
     }
     for await (const { entities } of node.queries.walk(request)) {
       signal.throwIfAborted()
-      for (const { key, version, state, fault } of entities) {
+      for (const { key, version, state, timers = [], erasedAtMs, fault } of entities) {
         if (fault !== undefined) throw Fault.from(fault)
-        yield lineOf(node.entityManager.register.get(type)?.definition, { key, version, state })
+        yield {
+          ...lineOf(node.entityManager.register.get(type)?.definition, { key, version, state }),
+          ...(timers.length > 0 && { timers: timers.map(timerJson) }),
+          ...(erasedAtMs !== undefined && { erasedAtMs }),
+        }
       }
     }
   },
@@ -72,5 +78,16 @@ function lineOf(definition: ActorDefinition | undefined, { key, version, state }
     ...(version !== undefined && { version }),
     state: toExactJson(state, isRef),
     ...(removed.length > 0 && { removed }),
+  }
+}
+
+function timerJson({ key, name, payload, dueMs, periodMs, catchUp }: DurableTimer): object {
+  return {
+    key,
+    name,
+    ...(payload !== undefined && { payload: toExactJson(payload, isRef) }),
+    dueMs,
+    ...(periodMs !== undefined && { periodMs }),
+    ...(catchUp !== 'once' && { catchUp }),
   }
 }

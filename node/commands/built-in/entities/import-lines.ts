@@ -15,16 +15,24 @@ import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { encodeFields, indexFieldsMax } from '../../../features/queries/index.ts'
 import { cellsOf } from '../../../features/sql/rows.ts'
 import { storedEntity } from '../../../journal/walk.ts'
+import {
+  durableDelayMsMax,
+  durableTimersMax,
+  isSystemTimer,
+} from '../../../../runtime/durable/timers/durable-timer.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Table } from '../../../../runtime/definitions/sql-tables.ts'
 import type { ReadLine } from '../../../journal/import-export/export-file.ts'
+import type { DurableTimer } from '../../../../runtime/durable/delivery-state.ts'
 
 export interface ImportLine {
   readonly path: string
-  /** A commit with nothing but the state, in the loaded version. */
+  /** A commit with the state, in the loaded version, and the timers. */
   readonly body: Uint8Array
+  readonly hasTimers: boolean
+  readonly erasedAtMs: number | undefined
 }
 
 export class ImportLines {
@@ -57,7 +65,15 @@ export class ImportLines {
     if (rounding !== undefined) throw new TypeError(rounding)
     if (given['deleted'] === true) throw new TypeError('it is a deletion, and import only creates entities')
     if (/^(reset|position)$/.test(Object.keys(given).join())) return undefined
-    const { key, version = definition.version, state, removed = [], ...others } = given
+    const {
+      key,
+      version = definition.version,
+      state,
+      removed = [],
+      timers = [],
+      erasedAtMs,
+      ...others
+    } = given
     const [other] = Object.keys(others)
     if (other !== undefined) throw new TypeError(`it has the unknown field "${other}"`)
     if (typeof key !== 'string' || state === undefined)
@@ -65,6 +81,10 @@ export class ImportLines {
     if (typeof version !== 'number' || !Number.isSafeInteger(version) || version < 1)
       throw new TypeError('"version" is not a positive whole number')
     if (!Array.isArray(removed)) throw new TypeError('"removed" is not a list')
+    if (!Array.isArray(timers) || timers.length > durableTimersMax)
+      throw new TypeError(`"timers" is not a list of at most ${durableTimersMax}`)
+    if (erasedAtMs !== undefined && typeof erasedAtMs !== 'number')
+      throw new TypeError('"erasedAtMs" is not a number')
     const path = entityPath(definition, key)
     const entity = storedEntity(definition, path)
     const written = fromExactJson(state, (to) => refAt(this.#host, to))
@@ -75,11 +95,16 @@ export class ImportLines {
     if (isPlainObject(initial)) {
       if (!isPlainObject(data)) throw new TypeError('"state" is not an object')
       checkCollections(data, initial, definition.spec.columns)
+      // A handler may have stored another kind, so a line of `export` is taken as it is.
+      if (!('version' in given)) checkKinds(data, initial, '', definition.spec.columns)
     }
     const lacking = removedFields(data, shapeOf(initial))
     const body = new Uint8Array(
       this.#codec.encode(
-        { state: { version: definition.version, data, ...(lacking && { removed: lacking }) } },
+        {
+          state: { version: definition.version, data, ...(lacking && { removed: lacking }) },
+          timers: timers.map((timer) => this.#timerOf(timer)),
+        },
         'store its state',
       ),
     )
@@ -89,7 +114,48 @@ export class ImportLines {
     if (comparedFields(definition, fields).length > indexFieldsMax)
       throw new TypeError(`index returns more than ${indexFieldsMax} fields`)
     if (fields !== null) encodeFields(this.#codec, path, fields)
-    return { path, body }
+    return { path, body, hasTimers: timers.length > 0, erasedAtMs }
+  }
+
+  #timerOf(given: unknown): DurableTimer {
+    const {
+      key,
+      name,
+      payload,
+      dueMs,
+      periodMs,
+      catchUp = 'once',
+      ...others
+    } = Object(given) as Record<string, unknown>
+    const [other] = Object.keys(others)
+    if (other !== undefined) throw new TypeError(`a timer has the unknown field "${other}"`)
+    if (
+      typeof key !== 'string' ||
+      key === '' ||
+      typeof name !== 'string' ||
+      typeof dueMs !== 'number' ||
+      dueMs < 0
+    )
+      throw new TypeError('a timer needs the strings "key" and "name", and the time "dueMs"')
+    if (
+      periodMs !== undefined &&
+      !(typeof periodMs === 'number' && periodMs >= 1 && periodMs <= durableDelayMsMax)
+    )
+      throw new TypeError(`"periodMs" of the timer "${key}" is not a number from 1 to ${durableDelayMsMax}`)
+    if (catchUp !== 'skip' && catchUp !== 'once' && catchUp !== 'each')
+      throw new TypeError(`"catchUp" of the timer "${key}" is not skip, once or each`)
+    if (!this.#definition.understands(name))
+      throw new TypeError(`the type has no handler "${name}" for the timer "${key}"`)
+    const timer = {
+      key,
+      name,
+      payload: fromExactJson(payload, (to) => refAt(this.#host, to)),
+      dueMs,
+      periodMs,
+      catchUp,
+    } as const
+    if (isSystemTimer(timer)) throw new TypeError(`the key of the timer "${key}" is reserved`)
+    return timer
   }
 }
 
@@ -115,6 +181,29 @@ function checkCollections(
     if (Kind !== undefined && !(given instanceof Kind) && Reflect.get(columns, field) !== 'json')
       throw new TypeError(`"${field}" holds a value that is no ${Kind.name}`)
   }
+}
+
+/** At any depth, a field must have the kind of its default, unless either is null or absent. */
+function checkKinds(
+  state: Record<string, unknown>,
+  initial: Record<string, unknown>,
+  above: string,
+  columns: object = {},
+): void {
+  for (const [field, usual] of Object.entries(initial)) {
+    const given = Object.hasOwn(state, field) ? state[field] : undefined
+    if ((given ?? null) === null || (usual ?? null) === null || Reflect.get(columns, field) === 'json')
+      continue
+    if (kindOf(given) !== kindOf(usual))
+      throw new TypeError(
+        `"${above}${field}" holds a value of type ${kindOf(given)}, where state() has ${kindOf(usual)}`,
+      )
+    if (isPlainObject(given) && isPlainObject(usual)) checkKinds(given, usual, `${above}${field}.`)
+  }
+}
+
+function kindOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }
 
 export function lineRefused({ number }: ReadLine, problem: string): Fault {

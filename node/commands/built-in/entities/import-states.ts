@@ -9,6 +9,7 @@ import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.
 import { defineCommand } from '../../framework/define.ts'
 import { file, flag, text } from '../../framework/parameters.ts'
 import { journalAccess } from '../journal/journal-access.ts'
+import { formatLevels, requireFormatLevel } from '../../../../runtime/contracts/format-level.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ImportOutcome } from '../../../../runtime/durable/state/import-state.ts'
 import type { MainContext } from '../../framework/context.ts'
@@ -27,6 +28,8 @@ export interface ImportInput {
   readonly file: string
   readonly dryRun: boolean
   readonly replace: boolean
+  readonly timers: boolean
+  readonly noTimers: boolean
 }
 
 export type ImportedStates = Record<ImportOutcome, number> & {
@@ -49,6 +52,8 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
     file: file('a line for each entity: {"key":"…","state":{…}}'),
     dryRun: flag('only check the file, without looking at the stored entities'),
     replace: flag('overwrite the entities that have another state'),
+    timers: flag("give the entities the file's timers instead of their own; those that are due fire at once"),
+    noTimers: flag("ignore the file's timers"),
   },
   examples: ['import customer ./customers.jsonl --dry-run'],
   view: {
@@ -71,6 +76,16 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
   async run(input, context) {
     const { disk = new SystemDurableDisk() } = context
     const definition = importedType(context, input.type)
+    if (input.timers && input.noTimers)
+      throw new Fault('option-invalid', 'Cannot import with both --timers and --no-timers', {
+        hint: 'Remove one of them.',
+      })
+    if (input.timers)
+      requireFormatLevel(
+        { formatLevel: context.node.runtime.host.formatLevel() },
+        formatLevels.importedTimers,
+        'import timers',
+      )
     await using reader = await ExportReader.open(disk, input.file)
     try {
       return await importFile(reader, definition, input, context)
@@ -105,7 +120,7 @@ function importedType({ node }: MainContext, type: string): ActorDefinition {
 async function importFile(
   reader: ExportReader,
   definition: ActorDefinition,
-  { dryRun, replace }: ImportInput,
+  { dryRun, replace, timers, noTimers }: ImportInput,
   { node, signal, progress }: MainContext,
 ): Promise<ImportedStates> {
   const { ImportLines, lineRefused } = await import('./import-lines.ts')
@@ -116,8 +131,9 @@ async function importFile(
   const firstLines = new Map<string, number>()
   for await (const line of reader.lines()) {
     signal.throwIfAborted()
-    const { path } = lines.parse(line) ?? {}
+    const { path, hasTimers = false } = lines.parse(line) ?? {}
     if (path === undefined) continue
+    if (hasTimers && !timers && !noTimers) throw timersUndecided(line.number)
     if (firstLines.has(path)) throw lineRefused(line, `line ${firstLines.get(path)} has the same key`)
     firstLines.set(path, line.number)
     if (++result.entities % atOnce.entities === 0) progress?.(Math.floor(checkShare * line.end), reader.bytes)
@@ -126,10 +142,15 @@ async function importFile(
   if (dryRun) return result
 
   let [batch, bytes] = [[] as (ImportLine & { readonly line: number })[], 0]
-  const send = ({ path, body }: ImportLine): Promise<unknown> =>
+  const send = ({ path, body, erasedAtMs }: ImportLine): Promise<unknown> =>
     retryOn(
       host.clock,
-      () => refAt(host, path).startAsk(importName, { body, replaces: replace }, timeoutMs).promise,
+      () =>
+        refAt(host, path).startAsk(
+          importName,
+          { body, replaces: replace, hasTimers: timers, erasedAtMs },
+          timeoutMs,
+        ).promise,
       { signal },
     )
   const flush = async (): Promise<void> => {
@@ -153,4 +174,15 @@ async function importFile(
   }
   await flush()
   return result
+}
+
+function timersUndecided(line: number): Fault {
+  return new Fault(
+    'import-refused',
+    `Cannot import line ${line}: it has timers, which may have fired since the export`,
+    {
+      hint: 'Pass --timers to start them, also those that are overdue, or --no-timers to import only the states.',
+      details: { line },
+    },
+  )
 }

@@ -19,7 +19,7 @@ import { journalImport } from '../journal/import.ts'
 import { journalLs, listJournalActors } from '../journal/ls.ts'
 import { journalShow, showRecords } from '../journal/show.ts'
 import { journalVerify } from '../journal/verify.ts'
-import { file, option, text } from '../../framework/parameters.ts'
+import { file, option, text, flag } from '../../framework/parameters.ts'
 import type { JournalFinding } from '../../../journal/maintenance/maintenance.ts'
 import type {
   OfflineDeps,
@@ -30,6 +30,7 @@ import type { Command } from '../../framework/define.ts'
 import type { JournalImportInput } from '../journal/import.ts'
 import type { OfflineContext } from '../../framework/offline-context.ts'
 import type { JournalActorList, JournalLsInput } from '../journal/ls.ts'
+import type { LostChanges } from './lost-changes.ts'
 
 interface InFolder {
   readonly folder: string
@@ -113,33 +114,42 @@ const importTask = inFolder(
   },
 )
 
-interface Accepted {
+interface Accepted extends LostChanges {
+  readonly isDryRun: boolean
   readonly accepted: number
   readonly findings: readonly JournalFinding[]
 }
 
-const accept = defineCommand<InFolder, Accepted>({
+const accept = defineCommand<InFolder & { readonly dryRun: boolean }, Accepted>({
   name: 'journal accept',
   summary: 'Accept journal damage as data loss, so that actors recover from the readable records.',
-  details: 'Back up the folder first: accepted losses are permanent.',
+  details:
+    'Back up the folder first: accepted losses are permanent. A large state also loses the changes that were stored as patches after a lost record. Run it with --dry-run first, which counts them.',
   risk: 'high',
   role: 'admin',
-  parameters: { folder },
-  examples: ['journal accept ./data'],
+  parameters: { folder, dryRun: flag('only count the changes that would be lost') },
+  examples: ['journal accept ./data --dry-run', 'journal accept ./data'],
   runsIn: 'offline',
-  run: withJournal(async ({ maintenance }) => {
-    const findings = maintenance.findings.filter(({ isDamage }) => isDamage)
-    await maintenance.acceptLoss()
-    return { accepted: findings.length, findings }
+  run: withJournal(async (journal, { dryRun }) => {
+    const findings = journal.maintenance.findings.filter(({ isDamage }) => isDamage)
+    const lost = await (await import('./lost-changes.ts')).countLostChanges(journal)
+    if (!dryRun) await journal.maintenance.acceptLoss()
+    return { isDryRun: dryRun, accepted: dryRun ? 0 : findings.length, findings, ...lost }
   }),
   view: {
-    print: ({ accepted, findings }, style) =>
-      [
+    print({ isDryRun, accepted, findings, lostRecords, lostPatches, actors, examples }, style) {
+      const outcome =
         accepted === 0
           ? style.paint('faint', 'No damage found on opening; earlier damage markers were cleared.')
-          : style.paint('good', `${style.characters.ok} accepted as a loss:`),
+          : style.paint('good', `${style.characters.ok} accepted as a loss:`)
+      const cost = `${lostRecords} lost records of ${actors} actors, and ${lostPatches} later changes that depend on them`
+      return [
+        isDryRun ? 'Nothing was changed. Accepting would give up:' : outcome,
         ...findings.map((finding) => `  ${findingText(finding, style)}`),
-      ].join('\n'),
+        ...(actors > 0 ? [style.safe(`  ${cost}, such as in ${examples.join(', ')}`, 1_000)] : []),
+        ...(isDryRun && actors === 0 ? ['  no record before the last readable one of an actor'] : []),
+      ].join('\n')
+    },
   },
 })
 

@@ -6,7 +6,7 @@ import { countedBacklogMost } from './index-table.ts'
 import { indexFieldsMax } from '../plan/query-sql.ts'
 import { comparedFields } from '../../../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../../../runtime/base/mutex.ts'
-import { decodeFields, encodeFields, withoutFields } from './row-data.ts'
+import { decodeFields, encodeFields, withoutFields, isIntactRow } from './row-data.ts'
 import { computeFields, indexingProblem, keyOf, replayedAtOnce } from './stored-states.ts'
 import { TableBuild } from './versions/table-build.ts'
 import { resultAfter, writeEffect } from '../plan/write-effect.ts'
@@ -345,6 +345,10 @@ export class EntityIndex {
         // An entity's update may arrive after a query has replayed the same record.
         const isRepeat = old?.seq === seq && old.dirty === 0 && options.replacesItems !== true
         if (isRepeat && old.data !== null && data !== null && Buffer.compare(old.data, data) === 0) continue
+        if (old !== undefined && !isIntactRow(old)) {
+          results.clear()
+          continue
+        }
         const before = old?.data ? decodeFields(this.#deps.durability.codec, old.data) : null
         if (before !== null || fields === null || data === null)
           results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)

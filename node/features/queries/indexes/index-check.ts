@@ -2,7 +2,7 @@
 // SQLite's own check compares the columns that have an SQL index. The other columns are compared with the journal.
 import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { computeFields, replayedAtOnce } from './stored-states.ts'
-import { encodeFields } from './row-data.ts'
+import { encodeFields, hasSameBytes, isIntactRow } from './row-data.ts'
 import type { StoredRow } from './index-table.ts'
 import type { EntityIndexDeps, EntityIndex } from './entity-index.ts'
 
@@ -53,7 +53,13 @@ async function repairRows(deps: EntityIndexDeps, index: EntityIndex, pace: () =>
       if (entity === undefined || 'error' in entity) continue
       if (row.seq > entity.seq) return false
       const data = entity.fields && encodeFields(deps.durability.codec, row.id, entity.fields)
-      if (row.lacksItems === 1 || data === null || row.data === null || Buffer.compare(data, row.data) !== 0)
+      if (
+        row.lacksItems === 1 ||
+        data === null ||
+        row.data === null ||
+        !hasSameBytes(data, row.data) ||
+        !isIntactRow(row)
+      )
         wrong.push(row)
     }
     // A row that is merely about to be updated looks the same, so this is not reported.

@@ -9,6 +9,7 @@ import { usedFields } from '../plan/query-plan.ts'
 import { MatchFinder } from './find-matches.ts'
 import { resultKey } from '../plan/query-text.ts'
 import { UnstoredWrites } from './unstored-writes.ts'
+import { isIntactRow } from './row-data.ts'
 import type { IndexRelease } from './index-signature.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
 import type { FaultCode } from '../../../../runtime/faults/fault-table.ts'
@@ -129,7 +130,7 @@ export class IndexReader {
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
     const find = async (): Promise<Found & { shards: readonly number[] }> => ({
-      ...(await new MatchFinder(this.#deps, table, plan, shards).find()),
+      ...(await this.#findIntact(table, plan, shards)),
       shards,
     })
     const { shards: _, ...found } = await ((backlog === null
@@ -144,6 +145,27 @@ export class IndexReader {
     }
     checkPageBytes(this.index.definition.name, plan, found.rows)
     return { ...found, fields, types, backlog, hasNoRows: isEmpty && !(await table.hasHeldRows()) }
+  }
+
+  /** @throws {Fault} `index-failed` */
+  async #findIntact(table: IndexTable, plan: QueryPlan, shards: readonly number[]): Promise<Found> {
+    const find = (): Promise<Found> => new MatchFinder(this.#deps, table, plan, shards).find()
+    const found = await find()
+    const damaged = found.rows.filter((row) => !isIntactRow(row))
+    if (damaged.length === 0) return found
+    const type = this.index.definition.name
+    this.#deps.warn(
+      `The index of "${type}" has ${damaged.length} damaged rows, which are rebuilt from the journal`,
+    )
+    await this.index.recompute(damaged.map(({ id }) => ({ id, wanted: 0 })))
+    const repaired = await find()
+    if (repaired.rows.every(isIntactRow)) return repaired
+    // The damage is in a path or in the number of a record, so that no write reaches the row.
+    await this.#deps.database.discard?.()
+    this.index.reopen()
+    throw new Fault('index-failed', `Cannot query "${type}": its index is damaged, and is being rebuilt`, {
+      hint: 'Retry. If this happens again, check the disk.',
+    })
   }
 
   async #catchUp(

@@ -5,6 +5,8 @@ import { decodeKey } from '../../../../runtime/contracts/entity-key.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
+import { atAnotherTime } from '../../../platform/clock-use.ts'
+import { copyData } from '../../../../runtime/base/copy-data.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Durability } from '../../../../runtime/durable/durable-context.ts'
@@ -24,19 +26,25 @@ export interface IndexStore {
 
 /** `fields` is null if the entity is not in the index, and `seq` is 0 if it has no records. */
 export type ComputedFields =
-  | { readonly id: string; readonly seq: number; readonly fields: IndexFields | null }
+  | {
+      readonly id: string
+      readonly seq: number
+      readonly fields: IndexFields | null
+      readonly mayVary?: boolean
+    }
   | { readonly id: string; readonly error: unknown }
 
 /**
  * What `index` returns for each of the entities now, in the order of `ids`.
  * @param areNeighbours few other paths lie between them, so that one listing finds their heads
+ * @param findsVariable sets `mayVary` if `index` reads the clock, or a conversion of the state is not stored yet
  * @throws {Fault} those of the storage
  */
 export async function computeFields(
   store: IndexStore,
   definition: ActorDefinition,
   ids: readonly string[],
-  { areNeighbours = false } = {},
+  { areNeighbours = false, findsVariable = false } = {},
 ): Promise<ComputedFields[]> {
   const computed: ComputedFields[] = []
   for (let from = 0; from < ids.length; from += replayedAtOnce) {
@@ -44,8 +52,15 @@ export async function computeFields(
     const sourceOf = await sourcesOf(store, some, areNeighbours)
     const reads = some.map(async (id): Promise<ComputedFields> => {
       try {
-        const { seq, hasData, state } = await settledState(store.durability, definition, id, sourceOf(id))
-        return { id, seq, fields: hasData ? indexFieldsOf(definition, state) : null }
+        const { seq, hasData, state, conversion } = await settledState(
+          store.durability,
+          definition,
+          id,
+          sourceOf(id),
+        )
+        const isConverted = conversion !== 'none' && definition.spec.indexVersion !== undefined
+        const mayVary = findsVariable && hasData && (isConverted || readsClock(definition, state))
+        return { id, seq, fields: hasData ? indexFieldsOf(definition, state) : null, mayVary }
       } catch (error) {
         if (Fault.is(error) && hasTrait(error, 'storage')) throw error
         return { id, error }
@@ -54,6 +69,10 @@ export async function computeFields(
     computed.push(...(await Promise.all(reads)))
   }
   return computed
+}
+
+function readsClock(definition: ActorDefinition, state: unknown): boolean {
+  return atAnotherTime(() => indexFieldsOf(definition, copyData(state))).hasReadClock
 }
 
 export function indexingProblem(id: string, error: unknown): string {

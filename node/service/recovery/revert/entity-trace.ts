@@ -2,6 +2,7 @@
 import { formerPeers } from '../../../../runtime/durable/delivery-state.ts'
 import { commitOf } from '../../../../runtime/durable/state/replay.ts'
 import { decidedTimer, preparedTimer } from '../../../../runtime/protocol/transaction-messages.ts'
+import { erasureMark } from '../../../../runtime/durable/state/erasure-mark.ts'
 import type { Commit, CommitCodec, ReliableMessage } from '../../../../runtime/contracts/commit.ts'
 import type { StoredRecord } from '../../../../runtime/durable/state/replay.ts'
 import type { Decision, Prepared } from '../../../../runtime/protocol/transaction-messages.ts'
@@ -45,7 +46,8 @@ export function traceOf(codec: CommitCodec, records: readonly StoredRecord[]): E
     for (const { to, number, name } of commit.sent ?? [])
       addFirst(sent, `${to} ${number}`, { seq, to, number, name })
     for (const [from, sender, number] of commit.handled ?? [])
-      if (from !== formerPeers) addFirst(handled, `${from} ${sender} ${number}`, { seq, from, number })
+      if (from !== formerPeers && from !== erasureMark)
+        addFirst(handled, `${from} ${sender} ${number}`, { seq, from, number })
   }
   if (prepared !== undefined)
     parts.set(prepared.id, partOf(prepared, (records.at(-1)?.seq ?? 0) + 1, 'prepared'))

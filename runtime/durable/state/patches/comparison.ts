@@ -40,7 +40,7 @@ export class Comparison implements ComparingWalk {
 
   /** Undefined if nothing has changed. @throws {UnfitState} also if the change is about half of the state */
   run(tree: unknown, own: unknown): Change | undefined {
-    const change = this.#compare(tree, own, 0, 0)
+    const change = this.#compare(tree, own, 0)
     // Each object of `own` was either found in the place of its original, or met. One that is both occurs twice.
     const { met } = this.builder
     const isShared =
@@ -52,33 +52,33 @@ export class Comparison implements ComparingWalk {
   }
 
   /** @param at the number of `source` */
-  #compare(source: unknown, own: unknown, at: number, depth: number): Change | undefined {
+  #compare(source: unknown, own: unknown, at: number): Change | undefined {
     const objects = objectsIn(source)
-    if (objects === 0) return isSameValue(source, own) ? undefined : this.#changedValue(source, own, depth)
+    if (objects === 0) return isSameValue(source, own) ? undefined : this.#changedValue(source, own)
     this.at = at
     if (objects <= quickCheckObjectsMost && isIntact(source, own, this)) return undefined
     const prototype: unknown = Object.getPrototypeOf(source)
     if (typeof own !== 'object' || own === null || Object.getPrototypeOf(own) !== prototype)
-      return this.#replaced(own, depth)
+      return this.#replaced(own)
     const isContainer = [Array.prototype, Object.prototype, Map.prototype].includes(prototype as object)
     const isSame = !isContainer && isSameLeaf(source as object, own)
     if (!isContainer && !isSame && !(hasOnlyPrimitives(source) && hasOnlyPrimitives(own)))
-      return this.#replaced(own, depth)
+      return this.#replaced(own)
     if (this.copies[at] === own) this.isInPlace[at] = 1
     else this.builder.meet(own)
     if (isSame) return undefined
-    if (Array.isArray(source)) return this.#changedList(source, own as unknown[], at + 1, depth + 1)
+    if (Array.isArray(source)) return this.#changedList(source, own as unknown[], at + 1)
     if (source instanceof Set) return this.#changedSet(source, own as Set<unknown>)
-    return this.#changedKeys(source as object, own, at + 1, depth + 1)
+    return this.#changedKeys(source as object, own, at + 1)
   }
 
-  #changedValue(source: unknown, own: unknown, depth: number): Change {
+  #changedValue(source: unknown, own: unknown): Change {
     const isLongText = typeof source === 'string' && typeof own === 'string' && own.length >= editedTextLeast
-    return isLongText ? this.#counted(changedText(source, own)) : this.#replaced(own, depth)
+    return isLongText ? this.#counted(changedText(source, own)) : this.#replaced(own)
   }
 
-  #replaced(own: unknown, depth: number): Change {
-    return this.#counted(['=', this.builder.build(own, depth)])
+  #replaced(own: unknown): Change {
+    return this.#counted(['=', this.builder.build(own)])
   }
 
   #counted<T>(entry: T): T {
@@ -88,7 +88,7 @@ export class Comparison implements ComparingWalk {
   }
 
   /** Items are recognized by identity, so a move, a sort or a filter stores no item again. */
-  #changedList(source: unknown[], own: unknown[], first: number, depth: number): Change | undefined {
+  #changedList(source: unknown[], own: unknown[], first: number): Change | undefined {
     const parts: ListPart[] = []
     let run: [start: number, count: number] | undefined
     let matcher: ListMatcher | undefined
@@ -108,14 +108,14 @@ export class Comparison implements ComparingWalk {
         const found = matcher?.find(index, next)
         if (found === undefined) {
           run = undefined
-          parts.push(this.#counted([this.builder.build(item, depth)]))
+          parts.push(this.#counted([this.builder.build(item)]))
           continue
         }
         ;[next, at] = found
       }
       matcher?.use(next)
       const old = source[next]
-      const change = this.#compare(old, item, at, depth)
+      const change = this.#compare(old, item, at)
       if (change !== undefined) {
         run = undefined
         parts.push(this.#counted([next, change]))
@@ -129,7 +129,7 @@ export class Comparison implements ComparingWalk {
   }
 
   /** A key that has moved is removed and added again, which puts it last. */
-  #changedKeys(source: object, own: object, first: number, depth: number): Change | undefined {
+  #changedKeys(source: object, own: object, first: number): Change | undefined {
     const isMap = source instanceof Map
     const before = isMap ? entriesOfMap(source) : entriesOfRecord(source, keysOf(source))
     const after = isMap ? entriesOfMap(own as typeof source) : entriesOfRecord(own, Object.keys(own))
@@ -138,7 +138,7 @@ export class Comparison implements ComparingWalk {
     const add = (): void => {
       const key = after.keys[position]
       const checked = isMap ? this.builder.key(key) : this.builder.field(key as string)
-      changes.push([checked, this.#replaced(after.valueAt(position++), depth)])
+      changes.push([checked, this.#replaced(after.valueAt(position++))])
     }
     for (let index = 0; index < before.keys.length; index++) {
       const key = before.keys[index]
@@ -146,7 +146,7 @@ export class Comparison implements ComparingWalk {
       if (!isMap) while (after.keys[position] !== key && isNewIndex(source, after.keys[position])) add()
       const old = before.valueAt(index)
       if (position < after.keys.length && Object.is(after.keys[position], key)) {
-        const change = this.#compare(old, after.valueAt(position++), at, depth)
+        const change = this.#compare(old, after.valueAt(position++), at)
         if (change !== undefined) changes.push(this.#counted([key, change]))
       } else removed.push(this.#counted(key))
       at += objectsIn(old)

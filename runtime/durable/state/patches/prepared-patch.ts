@@ -6,10 +6,13 @@ import type { Commit, CommitCodec } from '../../../contracts/commit.ts'
 import type { DeliveryState } from '../../delivery-state.ts'
 import type { Prepared } from '../../../protocol/transaction-messages.ts'
 
-/** @param written the committed state, in the version that has prepared the change */
+/**
+ * @param written the committed state, in the version that has prepared the change
+ * @param hasLostBase the patch was made for a state that is lost, so it is lost too
+ */
 export function expandPreparedPatch(
   deliveryState: DeliveryState,
-  written: Commit['state'],
+  { written, hasLostBase = false }: { readonly written: Commit['state']; readonly hasLostBase?: boolean },
   codec: CommitCodec,
 ): void {
   const timer = deliveryState.timers.get(preparedTimer)
@@ -17,7 +20,8 @@ export function expandPreparedPatch(
   const prepared = timer.payload as Prepared
   const { patch, ...rest } = codec.decode(new Uint8Array(prepared.body))
   if (patch === undefined) return
-  const state = patchedState({ ...written, data: copyData(written.data) }, patch)
+  const next = hasLostBase ? written : patchedState({ ...written, data: copyData(written.data) }, patch)
+  const state = { ...next, isChecked: true }
   const body = new Uint8Array(codec.encode({ ...rest, state }, 'read a prepared transaction'))
   deliveryState.apply({ timers: [{ ...timer, payload: { ...prepared, body } }] })
 }

@@ -127,7 +127,7 @@ export function copyLeaf(source: object): object {
   return source instanceof Set ? new Set(source) : copyData(source)
 }
 
-function bytesOf(value: object): Buffer {
+export function bytesOf(value: object): Buffer {
   return ArrayBuffer.isView(value)
     ? Buffer.from(value.buffer, value.byteOffset, value.byteLength)
     : Buffer.from(value as ArrayBuffer)

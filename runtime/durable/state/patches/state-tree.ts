@@ -35,7 +35,7 @@ export class StateTree {
   static of(state: unknown): StateTree | UnfitState {
     return orUnfit(() => {
       const builder = new TreeBuilder(0)
-      const root = builder.build(state, 0)
+      const root = builder.build(state)
       return new StateTree(root, builder.values)
     })
   }
@@ -115,11 +115,11 @@ function copy(root: unknown, copies: unknown[]): unknown {
   return copyOf(root, { copies, at: 0 })
 }
 
-/** A getter of the app may throw, which the codec then reports with its path. */
 function orUnfit<T>(work: () => T): T | UnfitState {
   try {
     return work()
   } catch (error) {
-    return error instanceof UnfitState ? error : new UnfitState('a value that cannot be read')
+    if (error instanceof UnfitState) return error
+    throw error
   }
 }

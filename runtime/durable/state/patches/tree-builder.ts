@@ -1,11 +1,9 @@
-// Makes parts of a state tree from a handler's values, and refuses what a tree cannot hold.
+// Makes parts of a state tree from a handler's values, and refuses what a tree cannot hold. The values have passed `checkStorable`.
 import { types } from 'node:util'
-import { payloadKind } from '../../../protocol/payload-kind.ts'
-import { payloadDepthMax, payloadNodesMax } from '../../../protocol/payload.ts'
 import { isRef } from '../../../messaging/ref.ts'
 import { copyLeaf, mark } from './shapes.ts'
 
-/** The state is stored whole, and the codec decides whether it is valid. The message completes "The state has …". */
+/** The state is stored whole. The message completes "The state has …". */
 export class UnfitState extends Error {
   /** What the developer can do, if the cause stays in the state. */
   readonly remedy: string | undefined
@@ -33,23 +31,20 @@ export class TreeBuilder {
   /** @throws {UnfitState} */
   meet(own: object): void {
     if (this.met.has(own)) throw sharedObject()
-    if (types.isProxy(own)) throw new UnfitState('a proxy')
     this.met.add(own)
   }
 
-  /** @param depth the number of objects around the value @throws {UnfitState} */
-  build(own: unknown, depth: number): unknown {
-    if (++this.values > payloadNodesMax || depth >= payloadDepthMax) throw new UnfitState('reached a limit')
+  /** @throws {UnfitState} */
+  build(own: unknown): unknown {
+    this.values++
     if (typeof own !== 'object' || own === null || isRef(own)) return own
     this.meet(own)
     const prototype: unknown = Object.getPrototypeOf(own)
-    if (prototype === Object.prototype) return mark(this.#record(own, depth + 1))
-    if (prototype === Array.prototype)
-      return mark(Array.from(own as unknown[], (item) => this.build(item, depth + 1)))
+    if (prototype === Object.prototype) return mark(this.#record(own))
+    if (prototype === Array.prototype) return mark(Array.from(own as unknown[], (item) => this.build(item)))
     if (prototype === Map.prototype) {
       const map = new Map<unknown, unknown>()
-      for (const [key, member] of own as Map<unknown, unknown>)
-        map.set(this.key(key), this.build(member, depth + 1))
+      for (const [key, member] of own as Map<unknown, unknown>) map.set(this.key(key), this.build(member))
       return mark(map)
     }
     if (prototype === Set.prototype) {
@@ -57,7 +52,7 @@ export class TreeBuilder {
       return mark(copyLeaf(own))
     }
     const isLeaf = own instanceof Date || own instanceof ArrayBuffer || types.isTypedArray(own)
-    if (isLeaf && payloadKind(own, isRef) === 'leaf') return mark(copyLeaf(own))
+    if (isLeaf) return mark(copyLeaf(own))
     throw new UnfitState(
       'a Fault, a DataView or an object without a prototype',
       'Store a plain object instead.',
@@ -78,10 +73,10 @@ export class TreeBuilder {
     return key
   }
 
-  #record(own: object, depth: number): object {
+  #record(own: object): object {
     const record: Record<string, unknown> = {}
     for (const key of Object.keys(own))
-      record[this.field(key)] = this.build((own as Record<string, unknown>)[key], depth)
+      record[this.field(key)] = this.build((own as Record<string, unknown>)[key])
     return record
   }
 }

@@ -4,6 +4,8 @@ import { defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { shapeProblems } from '../../../../node/apps/release-check/state-checks.ts'
 import { journalSource, rebuildState } from '../../../../runtime/durable/state/replay.ts'
+import { FieldChanges } from '../../../../node/apps/release-check/field-changes.ts'
+import { TypeFindings } from '../../../../node/apps/release-check/findings.ts'
 
 const user = (state, spec = {}): any =>
   defineEntity('user', { state: () => state, on: { set: (self, next) => void (self.state = next) }, ...spec })
@@ -16,10 +18,19 @@ async function load(initial, spec?) {
   const { journal, codec } = node.runtime.host.durability!
   const actor = { definition: user(initial, spec), id: ref.path, fresh: () => structuredClone(initial) }
   const replay = await rebuildState(actor, codec, journalSource(journal, ref.path))
-  const problems = [...shapeProblems(actor.definition, replay, initial)]
+  const [found, fields] = [new TypeFindings('user'), new FieldChanges(actor.definition)]
+  for (const problem of [
+    ...fields.take(ref.path, replay, initial, undefined),
+    ...shapeProblems(replay, initial),
+  ])
+    found.add(ref.path, problem)
+  fields.addRenames(found)
   return {
     state: replay.state,
-    failures: problems.filter(({ level }) => level === 'failure').map(({ claim }) => claim),
+    failures: found
+      .list(true)
+      .filter(({ level }) => level === 'failure')
+      .map(({ text }) => text),
   }
 }
 

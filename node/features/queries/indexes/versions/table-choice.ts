@@ -14,7 +14,7 @@ import type { IndexDatabase } from '../index-database.ts'
 import type { ComputedFields, IndexStore } from '../stored-states.ts'
 
 const sampledRows = 20
-/** Rows that a start computes again before it uses a table without `indexVersion`. */
+/** Rows that a start computes again before it uses a table. */
 const comparedRows = 100
 
 export interface TableChoice {
@@ -31,7 +31,7 @@ export interface TableChoice {
   readonly witnesses: readonly ComputedFields[]
 }
 
-/** What a running node already knows about the tables of an index without `indexVersion`. */
+/** What a running node already knows about the tables of an index. */
 export interface KnownTables {
   /** Of the table that it uses, which needs no second sample. */
   readonly signature?: string | undefined
@@ -67,20 +67,21 @@ export async function chooseTable(
 ): Promise<TableChoice> {
   const versions = await versionsOf(store.database, definition.name)
   const plain = signatureByProperties(definition, versions)
-  const { signature, witnesses } =
-    definition.spec.indexVersion === undefined
-      ? await signatureByRows(store, definition, plain, versions, known)
-      : { signature: await signatureAmong(store, definition, plain, versions), witnesses: [] }
+  const { indexVersion } = definition.spec
+  const { signature, witnesses } = await signatureByRows(store, definition, plain, versions, known)
   const own = versions.find((version) => version.signature === signature)
   const others: Version[] = []
   for (const version of versions)
     if (version !== own && (await version.table.hasHeldRows())) others.push(version)
   const built = others.filter(({ notes }) => notes.builtMs !== undefined)
-  const { indexVersion } = definition.spec
-  const previous =
-    indexVersion === undefined
-      ? undefined
-      : built.find(({ notes }) => notes.declaration?.indexVersion === indexVersion)
+  const declared = built.find(
+    ({ notes }) => indexVersion !== undefined && notes.declaration?.indexVersion === indexVersion,
+  )
+  const isRefuted =
+    declared !== undefined &&
+    own?.notes.builtMs === undefined &&
+    (await firstDifference(store, definition, declared.table, [])) !== undefined
+  const previous = isRefuted ? undefined : declared
   const other = (previous ?? built[0] ?? others[0])?.table
   const choice = {
     signature,
@@ -128,7 +129,7 @@ function signatureByProperties(definition: ActorDefinition, versions: readonly V
 }
 
 /**
- * Releases that differ only in a constant or a helper have the same plain signature. A release takes the most current of
+ * Releases that differ only in a constant or a helper, or that keep `indexVersion`, have the same plain signature. A release takes the most current of
  * their tables whose sample it computes alike. Otherwise its signature gets a suffix, on which its nodes agree.
  */
 async function signatureByRows(
@@ -143,19 +144,35 @@ async function signatureByRows(
   if (related.length === 0) return { signature: plain, witnesses: [] }
   const noted = [...new Set(related.flatMap(({ notes }) => notes.witnesses ?? []))]
   const witnesses = new Map<string, ComputedFields>()
-  for (const { signature, table } of related) {
-    const sample = [
-      ...(await table.rowsOf(noted)).values(),
-      ...(await table.comparedRowsAfter('', comparedRows)),
-    ]
+  const fitting: Version[] = []
+  for (const version of related) {
+    const { signature, table } = version
     const difference =
-      known.differences?.get(table.name) ?? (await findDifferences(store, definition, table, sample))[0]
-    if (difference === undefined) return { signature, witnesses: [] }
-    witnesses.set(difference.row.id, difference.computed)
+      known.differences?.get(table.name) ?? (await firstDifference(store, definition, table, noted))
+    if (difference !== undefined) witnesses.set(difference.row.id, difference.computed)
+    else if (definition.spec.indexVersion === undefined) return { signature, witnesses: [] }
+    else fitting.push(version)
   }
+  if (fitting.length > 0)
+    return { signature: await signatureAmong(store, definition, plain, fitting), witnesses: [] }
   const values = Array.from(witnesses.values(), (entity) => ('error' in entity ? entity.id : entity.fields))
   const suffix = payloadDigest([related.map(({ table }) => table.name).toSorted(), values])
   return { signature: `${plain} ${suffix}`, witnesses: [...witnesses.values()] }
+}
+
+/** With `indexVersion`, a table may have other fields than this release. @param noted entities that join the sample */
+async function firstDifference(
+  store: IndexStore,
+  definition: ActorDefinition,
+  table: IndexTable,
+  noted: readonly string[],
+): Promise<Difference | undefined> {
+  const sample = [
+    ...(await table.rowsOf(noted)).values(),
+    ...(await table.comparedRowsAfter('', comparedRows)),
+  ]
+  const isOtherShape = definition.spec.indexVersion !== undefined
+  return (await findDifferences(store, definition, table, sample, { isOtherShape }))[0]
 }
 
 /**
@@ -166,10 +183,9 @@ async function signatureAmong(
   store: IndexStore,
   definition: ActorDefinition,
   plain: string,
-  versions: readonly Version[],
+  related: readonly Version[],
 ): Promise<string> {
-  if (initialFields(definition).length > 0) return plain
-  const related = versions.filter(({ signature }) => signature.startsWith(plain))
+  if (initialFields(definition).length > 0) return related[0]?.signature ?? plain
   const sampled = new Set<string>()
   for (const { table } of related)
     for (const field of await sampleFields(store, definition, table, { skipsChanged: related.length === 1 }))
