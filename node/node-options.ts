@@ -114,6 +114,8 @@ export interface NodeContracts {
   readonly journalUpkeep?: JournalMaintenance
   /** Keeps earlier releases out of the journal. Returns whether one has written to it with other defaults. */
   upgradeJournal?(): Promise<boolean>
+  /** Keeps a node without a cluster at this level, instead of the newest. */
+  readonly formatLevel?: number
   /** See `IdSecret`. In a cluster, the cluster's replaces it. */
   readonly idSecret?: string
   /** Where a shared journal's indexes are. */

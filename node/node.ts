@@ -340,6 +340,8 @@ export class Node implements AsyncDisposable {
 
   /** Call it once the apps have loaded, and before any actor runs. @internal */
   async upgradeJournal(): Promise<void> {
+    const { formatLevel } = this.#contracts
+    if (formatLevel !== undefined) this.runtime.host.formatLevel = () => formatLevel
     if ((await this.#contracts.upgradeJournal?.()) === true) this.#warn(upgradeNotice)
   }
 

@@ -44,6 +44,8 @@ interface Purpose {
   readonly requiresListing?: boolean
   /** The node runs one command. It holds its work, unless it finds that the service is running. */
   readonly isForCommand?: boolean
+  /** That command changes nothing, so the journal keeps its format. */
+  readonly keepsFormat?: boolean
 }
 
 /** @internal */
@@ -52,6 +54,7 @@ export async function openNode(
   {
     requiresListing = given.data !== undefined && (given.apps?.length ?? 0) > 0,
     isForCommand = false,
+    keepsFormat = false,
   }: Purpose = {},
   limits: Pick<NodeContracts, 'cachedRowBytesMax'> = {},
 ): Promise<Node> {
@@ -74,7 +77,7 @@ export async function openNode(
           await import('./stores/postgres/store.ts')
         ).openStore(options.store, options, { mustBeStopped: given.holdWork === true && !isForCommand })
   const name = options.name ?? store?.defaultName ?? 'local'
-  const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
+  const journal = store?.contracts ?? (await openJournal(options, { name, clock, keepsFormat }))
   const onStopping = (): void => {
     stopMonitoring()
     monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
@@ -184,7 +187,7 @@ function hasPastStates(node: Node, id: string): boolean {
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
 async function openJournal(
   { journal, data, cluster, log }: NodeOptions,
-  node: { readonly name: string; readonly clock: Clock },
+  node: { readonly name: string; readonly clock: Clock; readonly keepsFormat: boolean },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
     const folder = journal ?? (data === undefined ? undefined : journalOfData(data))
@@ -224,16 +227,19 @@ export async function systemJournal(
     readonly name: string
     readonly clock: Clock
     readonly isAlone: boolean
+    readonly keepsFormat: boolean
     readonly log?: NodeOptions['log']
   },
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal' | 'idSecret'>> {
-  const { openSystemJournal, storedIdSecret, upgradeLoneJournal } =
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal' | 'idSecret' | 'formatLevel'>> {
+  const { keptFormatLevel, openSystemJournal, storedIdSecret, upgradeLoneJournal } =
     await import('./journal/system-journal.ts')
   const { openingProgress } = await import('./commands/framework/format/opening-progress.ts')
+  const formatLevel = node.isAlone && node.keepsFormat ? await keptFormatLevel(folder) : undefined
   const progress = openingProgress(node.name, node.clock, node.log ?? {})
   const opening = openSystemJournal(folder, { ...node, progress: progress?.report })
   const journal = await opening.finally(() => progress?.end())
   const idSecret = (await storedIdSecret(journal)) ?? newIdSecret(new SystemRandom(), node.clock.wall())
+  if (formatLevel !== undefined) return { journal, journalUpkeep: journal, idSecret, formatLevel }
   const upgradeJournal = (): Promise<boolean> => upgradeLoneJournal(journal, node.name, idSecret)
   return { journal, journalUpkeep: journal, idSecret, ...(node.isAlone && { upgradeJournal }) }
 }

@@ -58,6 +58,17 @@ export async function dataFolderFor(
   return appCommands.includes(first) && isChange(first) ? defaultDataFolder : undefined
 }
 
+/** Whether each line is mistyped, asks for help, or only reads. */
+export async function changesNothing(
+  options: SessionOptions,
+  appCommands: () => Promise<readonly Command[]>,
+): Promise<boolean> {
+  // The lines of a console come later, and may change anything.
+  if (options.words.length === 0 && options.input.exec.length === 0) return false
+  const named = (await commandsIn(options, await appCommands())) ?? []
+  return named.every((command) => !mayChange(command) && !reworking.has(command.name))
+}
+
 /** Leaves out help and the lines that do not parse. Undefined if the lines come from stdin. */
 async function commandsIn(
   { input, words }: SessionOptions,
@@ -75,16 +86,9 @@ async function commandsIn(
     .filter(({ name }) => name !== 'help' && name !== 'exit')
 }
 
+const reworking = new Set(['migrate', 'erase', 'dead discard', 'journal compact'])
 /** Their risk is high, but they only show or rework stored data, and would report success for a new folder. */
-const needingData = new Set([
-  'export',
-  'sql',
-  'stuck ls',
-  'migrate',
-  'erase',
-  'dead discard',
-  'journal compact',
-])
+const needingData = new Set(['export', 'sql', 'stuck ls', ...reworking])
 
 /** An app may declare a lower risk for a change that needs no audit. */
 function mayChange(command: Command): boolean {

@@ -31,8 +31,8 @@ RUN install -d -o 1000 -g 1000 -m 0700 /var/lib/troupe
 WORKDIR /opt/app
 COPY --from=build /opt/app .
 ENV NODE_ENV=production PATH=/opt/app/node_modules/.bin:$PATH
-# Without PostgreSQL, mount a volume here, or the data ends with the container.
-ENV TROUPE_DATA=/var/lib/troupe
+# Without PostgreSQL, the service needs a volume here. TROUPE_VOLUME=none lets the data end with the container.
+ENV TROUPE_DATA=/var/lib/troupe TROUPE_VOLUME=required
 # Another configuration, such as the Helm chart's, applies on top of the project's.
 ENV TROUPE_BASE_CONFIG=/opt/app/troupe.yaml
 # Only a proxy that terminates TLS may reach this port.

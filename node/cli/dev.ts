@@ -17,6 +17,7 @@ import { loadConfiguration } from '../service/configuration.ts'
 import { devVariables } from '../service/env-file.ts'
 import { program } from '../service/program.ts'
 import { runningService } from '../service/service-file.ts'
+import { privatePathsOf } from '../service/private-paths.ts'
 import { serviceOptionsOf, settingTable } from '../service/settings.ts'
 import { noteProjectFile } from './unknown-command.ts'
 import type { AnySignature } from '../commands/framework/signature.ts'
@@ -72,20 +73,17 @@ export async function runDev(args: readonly Token[], signal: AbortSignal): Promi
   for (const file of [...configFiles, 'tsconfig.json', 'package.json', 'package-lock.json'])
     watcher.add(resolve(file))
   noteProjectFile(flags['config'])
-  const { settings } = await loadConfiguration(flags, variables)
-  const { data, http = {}, adminToken } = serviceOptionsOf(settings, variables)
+  const { settings, ...appConfig } = await loadConfiguration(flags, variables)
+  const options = { ...serviceOptionsOf(settings, variables), ...appConfig }
+  const { data, http = {}, adminToken } = options
   await checkUnused(data)
 
   await using cleanup = new AsyncDisposableStack()
   const port = cleanup.adopt(new ForwardingPort(), (open) => open.close())
   const address = await port.open(http)
-  const { journal, cluster, passphraseFile, tlsKey } = settings
-  const privateFiles = [data, journal, cluster, passphraseFile, tlsKey, ...configFiles].filter(
-    (path) => path !== undefined,
-  )
   const viteFolder =
     noVite === true ? undefined : (viteGiven ?? (viteConfigIn('.') === undefined ? undefined : '.'))
-  const vite = viteFolder === undefined ? undefined : await startVite(viteFolder, privateFiles)
+  const vite = viteFolder === undefined ? undefined : await startVite(viteFolder, privatePathsOf(options))
   cleanup.defer(() => vite?.close())
   const session: DevSession = {
     flags: { ...flags, data },

@@ -12,7 +12,7 @@ import { openNode } from '../start-node.ts'
 import { linkToBackup } from '../service/recovery/recovery.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
-import { dataFolderFor, runWithoutFolder } from './data-folder.ts'
+import { changesNothing, dataFolderFor, runWithoutFolder } from './data-folder.ts'
 import { noteOtherCommands } from './unknown-command.ts'
 import { runShell } from './shell.ts'
 import { withOwnOptions } from './target-options.ts'
@@ -55,7 +55,10 @@ export async function runOnTemporaryNode(
   const node = cleanup.use(
     await openNode(
       { ...quiet, ...nodeOptions, ...appConfig, ...threads, data },
-      { isForCommand: (kept ?? settings.journal ?? settings.store) !== undefined },
+      {
+        isForCommand: (kept ?? settings.journal ?? settings.store) !== undefined,
+        keepsFormat: await changesNothing(options, () => Promise.resolve(appCommands)),
+      },
     ),
   )
   if (backup !== undefined) await linkToBackup(node, backup)

@@ -134,8 +134,7 @@ async function runWithoutJournal(options: SessionOptions): Promise<number | unde
   const { runWithoutFolder } = await import('./data-folder.ts')
   const code = await runWithoutFolder(options, { journal }, async () => {
     hasOpened = true
-    const { loadApps } = await import('./local.ts')
-    return (await loadApps(load)).flatMap(({ spec }) => spec.commands ?? [])
+    return await commandsOfApps(load)
   })
   hasOpened = false
   return code
@@ -212,12 +211,11 @@ async function runSession(options: SessionOptions, moreCommands: readonly Comman
   const { SystemDurableDisk } = await import('../platform/system/system-durable-disk.ts')
   const { SystemRandom } = await import('../platform/system/system-random.ts')
   const clock = new Clock()
-  const { input } = options
   const contracts = {
     clock,
     random: new SystemRandom(),
     ...(await threadsOf(options, clock)),
-    ...(await journalOf(input, clock)),
+    ...(await journalOf(options, clock)),
   }
   const disks = { disk: new SystemDisk(), durableDisk: new SystemDurableDisk() }
   const enterCluster = async (node: Node, cluster: ClusterOptions): Promise<void> => {
@@ -303,13 +301,18 @@ async function threadsOf(
 }
 
 /** Opened before the node is made. @throws {Fault} those of `openJournal` */
-async function journalOf(
-  { journal, cluster, name = 'local' }: ProgramInput,
-  clock: SystemClock,
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'upgradeJournal' | 'idSecret'>> {
+async function journalOf(options: SessionOptions, clock: SystemClock): Promise<Partial<NodeContracts>> {
+  const { journal, cluster, load, name = 'local' } = options.input
   if (journal === undefined) return {}
+  const { changesNothing } = await import('./data-folder.ts')
+  const keepsFormat = cluster === undefined && (await changesNothing(options, () => commandsOfApps(load)))
   const { systemJournal } = await import('../start-node.ts')
-  return await systemJournal(journal, { name, clock, isAlone: cluster === undefined })
+  return await systemJournal(journal, { name, clock, keepsFormat, isAlone: cluster === undefined })
+}
+
+async function commandsOfApps(files: readonly string[]): Promise<readonly Command[]> {
+  const { loadApps } = await import('./local.ts')
+  return (await loadApps(files)).flatMap(({ spec }) => spec.commands ?? [])
 }
 
 async function printVersion(isJson: boolean): Promise<void> {

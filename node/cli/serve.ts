@@ -1,6 +1,5 @@
 // `troupe serve`: runs a service until a termination signal, then drains it.
 import { once } from 'node:events'
-import { statSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
@@ -13,9 +12,10 @@ import { readArguments } from '../console/parser/arguments.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { recordLostWrites } from '../service/doctor/lost-writes.ts'
 import { variablesIn } from '../service/env-file.ts'
-import { serviceOptionsOf, settingTable } from '../service/settings.ts'
+import { defaultDataFolder, serviceOptionsOf, settingTable } from '../service/settings.ts'
 import { serviceFailure, stopFailed } from '../service/service-failure.ts'
 import { stopTimeoutMsDefault } from '../cluster/shutdown/budgets.ts'
+import { isOnVolume, requireVolume } from '../service/volume-check.ts'
 import { startService } from '../service/start-service.ts'
 import { count, file, option } from '../commands/framework/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
@@ -60,6 +60,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   noteProjectFile(flags['config'])
   const { settings, ...appConfig } = await loadConfiguration(flags, env)
   checkNodeCount(nodeCount as number | undefined, settings)
+  requireVolume({ ...settings, data: settings.data ?? settings.cluster ?? defaultDataFolder }, env)
   if (typeof nodeCount === 'number') {
     const run =
       settings.store === undefined ? serveNodes : (await import('./shared-port/parent.ts')).serveOnSharedPort
@@ -129,10 +130,10 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   return 0
 }
 
-/** A project's image sets `TROUPE_BASE_CONFIG`, and a volume is another device than the container's root. */
+/** A project's image sets `TROUPE_BASE_CONFIG`. */
 function mayLackStore(data: string): boolean {
   const isInImage = env['TROUPE_BASE_CONFIG'] !== undefined
-  return env['TROUPE_STORE'] === '' || (isInImage && statSync(data).dev === statSync('/').dev)
+  return env['TROUPE_STORE'] === '' || (isInImage && env['TROUPE_VOLUME'] !== 'none' && !isOnVolume(data))
 }
 
 /** 2 if the settings or the code must change, so that a supervisor stops restarting; otherwise 1. */

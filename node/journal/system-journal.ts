@@ -1,9 +1,11 @@
 // Opens a journal on the real file system with a LevelDB index.
+import { oldestFormatLevel } from '../../runtime/contracts/format-level.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { openJournal } from './open-journal.ts'
 import { openCheckedTable } from './index/checked-table.ts'
-import { raiseFormat, readIdSecret } from './log/identity-file.ts'
+import { raiseFormat, readIdSecret, readLoneLevel } from './log/identity-file.ts'
 import { requireFinishedImport } from './import-export/unfinished-import.ts'
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -64,6 +66,24 @@ export async function upgradeLoneJournal(
 ): Promise<boolean> {
   const identity = { cluster: noCluster, node: name }
   return (await raiseFormat(new SystemDurableDisk(), journal.folder, identity, idSecret)) && journal.tip > 1
+}
+
+/**
+ * The level at which a command that changes nothing uses a lone node's journal, so that the release that runs there can
+ * still open it. Undefined for a new journal. Call it before the journal is opened.
+ * @throws {Fault} `cluster-unfinalized` if this release cannot run at that level
+ */
+export async function keptFormatLevel(folder: string): Promise<number | undefined> {
+  if (!existsSync(resolve(folder, 'identity.json'))) return undefined
+  const level = (await readLoneLevel(new SystemDurableDisk(), resolve(folder))) ?? oldestFormatLevel
+  if (level >= oldestFormatLevel) return level
+  throw new Fault(
+    'cluster-unfinalized',
+    `Cannot read ${folder} without upgrading it: it has format level ${level}, and this release needs ${oldestFormatLevel}`,
+    {
+      hint: 'Use the release that runs there, or upgrade the folder with "troupe serve". That release cannot open it afterwards.',
+    },
+  )
 }
 
 export function storedIdSecret({ folder }: DiskJournal): Promise<string | undefined> {

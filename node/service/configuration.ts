@@ -9,6 +9,7 @@ import { configInvalid } from '../apps/app-config.ts'
 import { WrittenNumber, asText, withNumbers } from '../apps/written-number.ts'
 import { decodeFile, fromText, jsonOrText } from '../commands/framework/validate-input.ts'
 import { envTag, findUnusable, omitted, UnusableValue } from './config-variables.ts'
+import { noteConfigurationFile } from './private-paths.ts'
 import { settingTable } from './settings.ts'
 import type { AnyParameter } from '../commands/framework/parameters.ts'
 import type { ConfigSources } from '../apps/app-config.ts'
@@ -70,6 +71,7 @@ async function readFiles(
   const sources: Record<string, string> = {}
   const base = { config: {} as Tree, configSources: {} as Record<string, string> }
   for (const file of files) {
+    noteConfigurationFile(file)
     const { config = null, ...fileSettings } = await readConfigFile(file, env)
     const earlier = { ...values }
     for (const [name, value] of Object.entries(fileSettings)) {

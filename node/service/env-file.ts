@@ -4,6 +4,7 @@ import { parseEnv } from 'node:util'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { describeThrown } from '../../runtime/faults/thrown.ts'
 import { decodeFile } from '../commands/framework/validate-input.ts'
+import { noteConfigurationFile } from './private-paths.ts'
 import type { Environment } from './settings.ts'
 
 /** Matches each line, or several for a quoted value. Captures the name, the quoted value, its quote and the rest. */
@@ -15,6 +16,7 @@ const entries = /^[ \t]*(?:(?:export +)?([\w.-]+)[ \t]*=[ \t]*((["'`])[^]*?\3)?)
  * @throws {Fault} `config-unreadable`
  */
 export function variablesIn(file: string, onSkipped?: (problem: string) => void): Environment {
+  noteConfigurationFile(file)
   try {
     const text = decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n')
     const isWellFormed = (entry: RegExpExecArray): boolean => {

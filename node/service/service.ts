@@ -18,6 +18,7 @@ import { telemetryApp } from '../server/telemetry/app.ts'
 import { packageVersion } from '../platform/version.ts'
 import { ClientMoves } from '../cluster/shutdown/client-moves.ts'
 import { namesPerLogLine } from '../cluster/shutdown/shutdown.ts'
+import { privatePathsOf } from './private-paths.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
 import { Fault } from '../../runtime/faults/fault.ts'
@@ -132,6 +133,7 @@ export async function openService(
   const frontEnd = await openFrontEnd(node.apps.running, {
     origins,
     vitePort: dev?.vitePort,
+    privatePaths: privatePathsOf({ ...options, data }),
     sharing: node.cluster && context,
   })
   if (frontEnd !== undefined && node.cluster !== undefined)

@@ -53,11 +53,11 @@ export class LocalProcess {
       words[0] === 'serve' ? missingMemorySettings(env ?? process.env, process.execArgv) : undefined
     // A separate process group keeps terminal signals from reaching the child. The child exits when the IPC channel
     // closes, however this process ends.
-    this.#child = spawn(process.execPath, [...(memory?.flags ?? []), ...programArgs(), ...words], {
+    this.#child = spawn(process.execPath, [...programArgs(), ...words], {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       detached: true,
       windowsHide: true,
-      env: { ...(env ?? process.env), ...memory?.env },
+      env: { ...(env ?? process.env), ...memory },
     }) as Child
     this.#startTimeout = clock.alarm(clock.now() + localStartMsMax, () =>
       this.#fail(`it was not up within ${localStartMsMax / 1_000} s`),

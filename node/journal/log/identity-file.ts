@@ -67,6 +67,16 @@ export async function raiseFormat(
   return Number(format) < oneBehaviourFormat && compatibility !== '0.8'
 }
 
+/**
+ * The format level at which a node without a cluster has last used the journal. Undefined if the file does not say,
+ * as for a new, an imported or a cluster member's journal.
+ */
+export async function readLoneLevel(disk: DurableDisk, folder: string): Promise<number | undefined> {
+  const file = `${folder}/${name}`
+  const { format } = parsed(file, (await readText(disk, file)) ?? '{}')
+  return typeof format === 'number' && format > firstFormat ? format + 2 : undefined
+}
+
 /** Undefined unless a node without a cluster has used the journal at format level 10 or later. */
 export async function readIdSecret(disk: DurableDisk, folder: string): Promise<string | undefined> {
   const file = `${folder}/${name}`

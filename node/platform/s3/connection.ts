@@ -199,9 +199,14 @@ export class S3Connection {
     const { timeoutMs = signal === undefined ? requestTimeoutMs : undefined } = this.#settings
     // `fetch` shares its connections between clients, follows the proxy settings and unpacks a Content-Encoding.
     const transport = new FetchHttpHandler()
-    const handle = (request: Request) => {
+    const handle = async (request: Request) => {
       const signals = [signal ?? [], timeoutMs === undefined ? [] : AbortSignal.timeout(timeoutMs)].flat()
-      return transport.handle(request, { abortSignal: AbortSignal.any(signals) })
+      const abortSignal = AbortSignal.any(signals)
+      const { response } = await transport.handle(request, { abortSignal })
+      // `fetch` follows a signal only while its Request is referenced, and the SDK drops that with the headers.
+      if (response.body instanceof ReadableStream)
+        response.body = response.body.pipeThrough(new TransformStream(), { signal: abortSignal })
+      return { response }
     }
     const client = new S3Client({
       ...fixedSettings,

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { appInvalid } from '../../platform/modules/loadable-app.ts'
 import { OtherBuilds } from './other-builds.ts'
+import { PrivateFiles } from './private-files.ts'
 import { findFile, sendFile } from './static-files.ts'
 import type { IncomingMessage } from 'node:http'
 import type { FastifyReply } from 'fastify'
@@ -19,6 +20,8 @@ export interface FrontEndDeps {
   /** The other origins that the page may connect to. */
   origins(): readonly string[]
   readonly vitePort: number | undefined
+  /** Files and folders that are never served. */
+  readonly privatePaths: readonly string[]
   /** In a cluster, the app through which nodes exchange their builds. */
   readonly sharing?: AppContext | undefined
 }
@@ -45,7 +48,7 @@ export function policyDirectives(origins: readonly string[]): Directives {
 /** Undefined if no app declares `web`. @throws {Fault} `app-invalid` */
 export async function openFrontEnd(
   apps: readonly RunningApp[],
-  { origins, vitePort, sharing }: FrontEndDeps,
+  { origins, vitePort, sharing, privatePaths }: FrontEndDeps,
 ): Promise<FrontEnd | undefined> {
   const [owner, second] = apps.filter(({ spec }) => spec.web !== undefined)
   if (owner?.spec.web === undefined) return undefined
@@ -54,6 +57,7 @@ export async function openFrontEnd(
     throw appInvalid(second.spec.name, `"${name}" already serves a front end`, 'Keep "web" in one app.')
   checkWeb(name, web)
   const root = fileURLToPath(web.dir)
+  const site = { root, privateFiles: new PrivateFiles(privatePaths) }
   const unbuilt = new Fault(
     'front-end-unavailable',
     `The front end of "${name}" is not built: it has no index.html`,
@@ -61,9 +65,9 @@ export async function openFrontEnd(
       hint: 'Run "npm run build".',
     },
   )
-  if (vitePort === undefined && (await findFile(root, '/')) === undefined)
+  if (vitePort === undefined && (await findFile(site, '/')) === undefined)
     owner.context.log.warn(`${unbuilt.message} in ${root}. ${unbuilt.hint}`)
-  const others = sharing && new OtherBuilds(sharing, root)
+  const others = sharing && new OtherBuilds(sharing, site)
   await others?.exchange()
 
   return async (reply) => {
@@ -86,9 +90,9 @@ export async function openFrontEnd(
     const isNavigation =
       path === '/' || (headers.accept?.includes('text/html') === true && extname(path) !== '.html')
     const file =
-      (await findFile(root, path)) ??
+      (await findFile(site, path)) ??
       others?.find(path) ??
-      (isNavigation ? await findFile(root, '/') : undefined)
+      (isNavigation ? await findFile(site, '/') : undefined)
     if (file === undefined && isNavigation) throw unbuilt
     if (file !== undefined) await sendFile(reply, file)
     return file !== undefined

@@ -5,7 +5,7 @@ import { extname, sep } from 'node:path'
 import { expired, within } from '../../../runtime/time/timeout.ts'
 import { findFile, memoryFile } from './static-files.ts'
 import type { AppContext } from '../../apps/app-context.ts'
-import type { StaticFile } from './static-files.ts'
+import type { Site, StaticFile } from './static-files.ts'
 
 /** Bytes of other builds' front-end files that a node keeps. Further files are not found there. */
 export const otherBuildsBytesMax = 67_108_864
@@ -25,12 +25,12 @@ interface Listed {
 
 export class OtherBuilds {
   readonly #context: AppContext
-  readonly #root: string
+  readonly #site: Site
   readonly #kept = new Map<string, { readonly file: StaticFile; seenMs: number }>()
 
-  constructor(context: AppContext, root: string) {
+  constructor(context: AppContext, site: Site) {
     this.#context = context
-    this.#root = root
+    this.#site = site
   }
 
   find(path: string): StaticFile | undefined {
@@ -91,7 +91,7 @@ export class OtherBuilds {
   async #list(): Promise<Listed[]> {
     const listed: Listed[] = []
     for (const path of await this.#ownPaths()) {
-      const file = await findFile(this.#root, path)
+      const file = await findFile(this.#site, path)
       // A page always comes from the node's own release.
       if (file !== undefined && extname(file.path) !== '.html')
         listed.push({ path, size: file.size, ageMs: 0 })
@@ -103,13 +103,13 @@ export class OtherBuilds {
   }
 
   async #read(path: string): Promise<unknown> {
-    const own = await findFile(this.#root, path)
+    const own = await findFile(this.#site, path)
     return own === undefined ? this.find(path)?.read() : await readFile(own.path)
   }
 
   /** Empty if the front end is not built. */
   async #ownPaths(): Promise<string[]> {
-    const names = await readdir(this.#root, { recursive: true }).catch(() => [])
+    const names = await readdir(this.#site.root, { recursive: true }).catch(() => [])
     return names.map((name) => `/${name.replaceAll(sep, '/')}`)
   }
 }

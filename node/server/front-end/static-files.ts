@@ -2,13 +2,14 @@
 import { hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
-import { join, sep } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { pipeline } from 'node:stream'
 import { promisify } from 'node:util'
 import { createGzip, gzip } from 'node:zlib'
 import { isUtf8MimeType, mime } from '@fastify/send'
 import type { Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import type { PrivateFiles } from './private-files.ts'
 
 const compressible = /^text\/|[/+](json|xml|javascript|wasm)$/
 
@@ -26,15 +27,31 @@ interface ByteRange {
   readonly end: number
 }
 
-/** The file at a decoded URL path, or a folder's index. Hidden files, and links that leave the root, are not found. */
-export async function findFile(root: string, urlPath: string): Promise<StaticFile | undefined> {
+/** A folder of static files. */
+export interface Site {
+  readonly root: string
+  readonly privateFiles: PrivateFiles
+}
+
+const isHidden = (segment: string): boolean => segment.startsWith('.') && segment !== '.well-known'
+
+/**
+ * The file at a decoded URL path, or a folder's index. Hidden and private files are not found, nor are links to them or
+ * links that leave the root.
+ */
+export async function findFile(site: Site, urlPath: string): Promise<StaticFile | undefined> {
   const segments = urlPath.split(/[/\\]/)
-  if (segments.some((segment) => segment.startsWith('.') && segment !== '.well-known')) return undefined
+  if (segments.some(isHidden)) return undefined
   try {
-    const path = await realpath(join(root, ...segments))
+    const [root, path] = await Promise.all([realpath(site.root), realpath(join(site.root, ...segments))])
     const found = await stat(path)
-    if (found.isDirectory()) return await findFile(root, `${urlPath}/index.html`)
-    if (!found.isFile() || !path.startsWith(`${await realpath(root)}${sep}`)) return undefined
+    if (found.isDirectory()) return await findFile(site, `${urlPath}/index.html`)
+    if (!found.isFile() || !path.startsWith(`${root}${sep}`)) return undefined
+    // A Kubernetes volume links each file to a folder whose name begins with two dots.
+    const isLinkToHidden = relative(root, path)
+      .split(sep)
+      .some((name) => isHidden(name) && !name.startsWith('..'))
+    if (isLinkToHidden || site.privateFiles.has(path, root)) return undefined
     return {
       path,
       size: found.size,

@@ -3,7 +3,7 @@ import { newestFormatLevel } from '../../../runtime/contracts/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { connectionFindings, lockFindings } from './connection-checks.ts'
-import { findingsExitCode, findingsText, problem, warning } from './finding.ts'
+import { backupMissing, findingsExitCode, findingsText, problem, warning } from './finding.ts'
 import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
 import { preparedTransactions } from '../../commands/admin/statistics/prepared-transactions.ts'
@@ -85,6 +85,7 @@ export const serviceCheck: AppCommand = defineCommand({
     return [
       ...findings,
       ...(await recoveryFindings(app.state as Recovery)),
+      ...(lacksBackup(app.state as Recovery) ? [backupMissing()] : []),
       ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
       ...(await connectionFindings(node, members.length - untrusted.length)),
       ...(await lockFindings(node.storeEnvironment?.['TROUPE_STORE'])),
@@ -314,6 +315,12 @@ function leaseFindings({ name, statistics }: NodeReport, usesStore: boolean): Fi
       `${remedy}, or set ${setting}, which delays its failover by as much.`,
     ),
   ]
+}
+
+/** PostgreSQL has its own backups, a staging copy uploads none, and an untrusted node is not the place for one. */
+function lacksBackup({ node, backup }: Recovery): boolean {
+  const isTrusted = (node.cluster?.facts.member(node.cluster.member)?.kind ?? 'trusted') === 'trusted'
+  return backup === undefined && node.journalUpkeep?.folder !== undefined && !node.isHoldingWork && isTrusted
 }
 
 export async function recoveryFindings({ node, backup }: Recovery): Promise<Finding[]> {

@@ -1,4 +1,6 @@
 // `troupe doctor`: explains why a service does not start, cannot be reached, or is unhealthy.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { defineCliCommand } from '../../apps/app-command.ts'
 import { connect } from '../../client/connect.ts'
 import { program } from '../program.ts'
@@ -7,7 +9,7 @@ import { loadConfiguration } from '../configuration.ts'
 import { runningService } from '../service-file.ts'
 import { serviceOptionsOf, settingTable } from '../settings.ts'
 import { lockFindings, storeConnectionFindings } from './connection-checks.ts'
-import { findingsExitCode, findingsText } from './finding.ts'
+import { backupMissing, findingsExitCode, findingsText } from './finding.ts'
 import { failedCheck, runCheck, startupChecks } from './startup-checks.ts'
 import type { CliCommand } from '../../apps/app-command.ts'
 import type { Endpoint } from '../endpoint.ts'
@@ -47,9 +49,10 @@ async function checkMachine(flags: ConfigFlags, env: Environment): Promise<Findi
   const service = await runningService(options.data)
   const findings = await startupChecks(options, service !== undefined)
   if (service !== undefined) return [...findings, ...(await checkService(service))]
-  return options.store === undefined
-    ? findings
-    : [...findings, ...(await storeConnectionFindings(options.store)), ...(await lockFindings(options.store))]
+  const { store, backup, data, journal = join(data, 'journal') } = options
+  if (store !== undefined)
+    return [...findings, ...(await storeConnectionFindings(store)), ...(await lockFindings(store))]
+  return backup === undefined && existsSync(journal) ? [...findings, backupMissing()] : findings
 }
 
 async function checkService(endpoint: Endpoint): Promise<Finding[]> {

@@ -28,3 +28,12 @@ export function warning(check: string, message: string, hint: string): Finding {
 export function problem(check: string, message: string, hint: string): Finding {
   return { check, level: 'problem', message, hint }
 }
+
+/** For a service that keeps its data in a folder. */
+export function backupMissing(): Finding {
+  return warning(
+    'backup',
+    'the service has data and no continuous backup',
+    'Pass --backup s3://BUCKET/PREFIX or a folder. A mirror does not undo a mistake or the loss of every disk.',
+  )
+}

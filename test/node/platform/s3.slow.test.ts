@@ -6,6 +6,8 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { S3Client } from '../../../node/platform/s3/client.ts'
 import { objectStore } from '../../../node/stores/backup/continuous/object-store.ts'
@@ -197,4 +199,35 @@ test("repeats a request after a proxy's error page, but not after a timeout", as
     'timeout',
   )
   expect([proxy.seen.length, silent.seen.length]).toEqual([4, 1])
+})
+
+test('a read ends at its timeout or its cancellation, also after a garbage collection', async () => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc')
+  const cancel = new AbortController()
+  let ticks = 0
+  const server = createServer((_, response) => {
+    response.writeHead(200, { 'content-length': 1e6 }).write('x')
+    const timer = setInterval(() => {
+      collect()
+      response.write('x')
+      if (++ticks === 8) cancel.abort(new Error('Cancelled'))
+    }, 300)
+    response.on('close', () => clearInterval(timer))
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const folder = mkdtempSync(join(tmpdir(), 'troupe-s3-'))
+  onTestFinished(() => {
+    server.close().closeAllConnections()
+    rmSync(folder, { recursive: true })
+  })
+  const options = { ...keys, endpoint: `http://127.0.0.1:${(server.address() as { port: number }).port}` }
+  const clients = [new S3Client(options, cancel.signal), new S3Client({ ...options, timeoutMs: 3_000 })]
+  const reads = clients.flatMap((client, index) => [
+    client.get('a'),
+    client.download('a', join(folder, `${index}`)),
+  ])
+  expect(await Promise.allSettled(reads)).toMatchObject(
+    [{ message: 'Cancelled' }, { name: 'TimeoutError' }].flatMap((reason) => [{ reason }, { reason }]),
+  )
 })

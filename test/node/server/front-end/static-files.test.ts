@@ -5,9 +5,11 @@ import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import { fastify } from 'fastify'
 import { describe, expect, test } from 'vitest'
+import { PrivateFiles } from '../../../../node/server/front-end/private-files.ts'
 import { findFile, memoryFile, sendFile } from '../../../../node/server/front-end/static-files.ts'
 
-const onDisk = (await findFile(fileURLToPath(new URL('../../../..', import.meta.url)), '/package.json'))!
+const root = fileURLToPath(new URL('../../../..', import.meta.url))
+const onDisk = (await findFile({ root, privateFiles: new PrivateFiles([]) }, '/package.json'))!
 const bytes = readFileSync(onDisk.path)
 const size = bytes.length
 

@@ -25,7 +25,8 @@ const stsError = (status: number, code: string): Reply => [
 ]
 const etagOf = (bytes: Buffer) => `"${hash('md5', bytes)}"`
 
-export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected' = 'enforced') {
+/** With `bare`, the store wants the ETag of `If-Match` without its quotes, as Ceph does. */
+export async function startMockS3(conditions: 'enforced' | 'bare' | 'ignored' | 'rejected' = 'enforced') {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-mock-s3-'))
   const tokenFile = join(folder, 'token')
   writeFileSync(tokenFile, 'first.jwt.token\n')
@@ -71,7 +72,8 @@ export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected
     if ((match ?? noneMatch) !== undefined && conditions !== 'ignored') {
       if (conditions === 'rejected') return error(501, 'NotImplemented')
       if (match !== undefined && stored === undefined) return error(404, 'NoSuchKey')
-      if (stored !== undefined && match !== etagOf(stored)) return error(412, 'PreconditionFailed')
+      const quoted = conditions === 'bare' ? `"${match}"` : match
+      if (stored !== undefined && quoted !== etagOf(stored)) return error(412, 'PreconditionFailed')
     }
     objects.set(key, body)
     writtenMs.set(key, performance.now())

@@ -7,14 +7,14 @@ import { folderStore } from '../../../../node/stores/backup/continuous/stores/fo
 import { s3Store } from '../../../../node/stores/backup/continuous/stores/s3-store.ts'
 import { startMockS3 } from './mock-s3.ts'
 
-async function storeOf(kind: 'folder' | 'enforced' | 'ignored' | 'rejected') {
+async function storeOf(kind: 'folder' | 'enforced' | 'bare' | 'ignored' | 'rejected') {
   if (kind !== 'folder') return s3Store('s3://bucket/shop', (await startMockS3(kind)).env)
   const folder = mkdtempSync(join(tmpdir(), 'troupe-store-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   return folderStore(folder)
 }
 
-test.each(['folder', 'enforced', 'ignored', 'rejected'] as const)(
+test.each(['folder', 'enforced', 'bare', 'ignored', 'rejected'] as const)(
   'refuses an outdated write: %s',
   async (kind) => {
     const store = await storeOf(kind)
@@ -29,15 +29,36 @@ test.each(['folder', 'enforced', 'ignored', 'rejected'] as const)(
   },
 )
 
-test.each(['folder', 'enforced'] as const)('lets one of several concurrent writes win: %s', async (kind) => {
-  const store = await storeOf(kind)
-  const version = await store.putIf('head', Buffer.from('0'), undefined)
-  const results = await Promise.all(
-    ['a', 'b', 'c', 'd'].map((text) =>
-      store.putIf('head', Buffer.from(text), version).catch(() => undefined),
-    ),
-  )
-  expect(results.filter(Boolean)).toEqual([(await store.get('head'))!.version])
+test.each(['folder', 'enforced', 'bare'] as const)(
+  'lets one of several concurrent writes win: %s',
+  async (kind) => {
+    const store = await storeOf(kind)
+    const version = await store.putIf('head', Buffer.from('0'), undefined)
+    const results = await Promise.all(
+      ['a', 'b', 'c', 'd'].map((text) =>
+        store.putIf('head', Buffer.from(text), version).catch(() => undefined),
+      ),
+    )
+    expect(results.filter(Boolean)).toEqual([(await store.get('head'))!.version])
+  },
+)
+
+test('takes an empty variable for one that is not set', async () => {
+  const { env } = await startMockS3()
+  const names = [
+    'ACCESS_KEY_ID',
+    'SECRET_ACCESS_KEY',
+    'SESSION_TOKEN',
+    'PROFILE',
+    'ENDPOINT_URL_STS',
+    'REGION',
+  ]
+  const store = s3Store('s3://bucket/shop', {
+    ...Object.fromEntries(names.map((name) => [`AWS_${name}`, ''])),
+    ...env,
+  })
+  await store.put('head', Buffer.from('1'))
+  expect(Buffer.from((await store.get('head'))!.bytes).toString()).toBe('1')
 })
 
 test('breaks the lock of a killed writer', async () => {

@@ -10,9 +10,13 @@ const requestTimeoutMs = 60_000
 /** About six seconds in all: longer than a burst of throttling, and shorter than a call between nodes may take. */
 const retryDelaysMs = [100, 200, 400, 800, 1_600, 3_200]
 const notImplemented = 501
+const wrongEtag = `"${'0'.repeat(32)}"`
+const probeAttemptsMax = 10
 
 /** @throws {Fault} `argument-invalid` */
-export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): ObjectStore {
+export function s3Store(location: string, variables: NodeJS.ProcessEnv, signal?: AbortSignal): ObjectStore {
+  // Compose passes a variable that is not set as an empty one.
+  const env = Object.fromEntries(Object.entries(variables).filter(([, value]) => value !== ''))
   const [, bucket, path = ''] = /^s3:\/\/([^/]+)\/*(.*?)\/*$/.exec(location) ?? []
   const region = env['AWS_REGION'] ?? 'us-east-1'
   const credentials = credentialsFrom(env)
@@ -50,7 +54,7 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
       token = next
     } while (token !== undefined)
   }
-  let hasConditions: boolean | undefined
+  let conditions: Conditions | undefined
   return {
     location,
     keepsVersions: () => connection?.hasSeenVersions === true,
@@ -58,8 +62,9 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
     put: (name, bytes) => withClient((client) => client.put(root + name, bytes)),
     putIf: (name, bytes, version) =>
       withClient(async (client) => {
-        hasConditions ??= await enforcesConditions(client, `${root}probe`)
-        return await client.putIf(root + name, bytes, version, hasConditions ? 'store' : 'client')
+        conditions ??= await probeConditions(client, `${root}probe`)
+        if (conditions === 'none') return await client.putIf(root + name, bytes, version, 'client')
+        return await client.putIf(root + name, bytes, version && spelled(version, conditions))
       }),
     pages,
     list: (prefix) => joinPages(pages(prefix)),
@@ -67,14 +72,30 @@ export function s3Store(location: string, env: NodeJS.ProcessEnv, signal?: Abort
   }
 }
 
-/** Some compatible stores reject the condition of a write, and some ignore it. */
-async function enforcesConditions(client: S3Connection, key: string): Promise<boolean> {
+/** How a store wants the ETag in `If-Match`. Ceph wants it bare. Some stores reject the condition, and some ignore it. */
+type Conditions = 'quoted' | 'bare' | 'none'
+
+const spelled = (etag: string, form: Conditions): string =>
+  form === 'bare' ? etag.replaceAll('"', '') : etag
+
+/** A form works if the store refuses a wrong ETag in it, and accepts the right one. */
+async function probeConditions(client: S3Connection, key: string): Promise<Conditions> {
+  // Each write has new bytes, because a repeated request would take the same ones for its own success.
+  const accepts = async (etag: string, form: Conditions): Promise<boolean> =>
+    (await client.putIf(key, Buffer.from(crypto.randomUUID()), spelled(etag, form))) !== undefined
+  const current = async (): Promise<string> => (await client.get(key))?.version ?? wrongEtag
   await client.put(key, Buffer.from('probe'))
   try {
-    // Other bytes, because a repeated request would take the same ones for its own success.
-    return (await client.putIf(key, Buffer.from('ignored'), `"${'0'.repeat(32)}"`)) === undefined
+    for (let attempt = 0; attempt < probeAttemptsMax; attempt++) {
+      const etag = await current()
+      for (const form of ['quoted', 'bare'] as const)
+        if (await accepts(etag, form)) return (await accepts(wrongEtag, form)) ? 'none' : form
+      // Otherwise another node has probed at the same time.
+      if ((await current()) === etag) return 'none'
+    }
   } catch (error) {
-    if (Fault.is(error) && error.details?.['s3Status'] === notImplemented) return false
+    if (Fault.is(error) && error.details?.['s3Status'] === notImplemented) return 'none'
     throw error
   }
+  throw new Error(`${key} keeps changing`)
 }
