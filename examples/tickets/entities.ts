@@ -35,6 +35,7 @@ export const org = defineEntity('org', {
 /** Its key is `ORG/LABEL`. */
 export const seat = defineEntity('seat', {
   state: (key: string) => ({ org: key.split('/')[0], order: '', holder: '' }),
+  columns: {},
   index: (state) => (state.order === '' ? undefined : state),
   indexVersion: 1,
   on: {
@@ -52,6 +53,7 @@ export const seat = defineEntity('seat', {
 
 export const wallet = defineEntity('wallet', {
   state: () => ({ credit: 0 }),
+  columns: {},
   view: (state) => state,
   index: (state) => state,
   indexVersion: 1,

@@ -143,20 +143,20 @@ function readContext(
     sql: sqlTag(async (statement, values) => {
       count(1, 0)
       const own = loadedApps(node.definitions).find((one) => one.name === app.name)
-      const { rows } = await node.sql.run({
+      const { rows, heapBytes } = await node.sql.run({
         text: statement,
         values,
         definitions: (own?.entities ?? [])
           .map(({ definition }) => compiled(definition))
           .filter(({ isDurable }) => isDurable),
         rowsMax: readRowsMax,
-        isOperator: false,
+        asker: { kind: 'read', caller: caller.id },
         isRerun: watched?.dependencies.isRecomputed === true,
         uses: (definition) => watched?.dependencies.entity(definition.name),
       })
       count(0, rows.length)
-      memory.hold(rows)
-      return rows
+      memory.holdBytes(heapBytes)
+      return copyData(rows)
     }),
     async get(definition, key) {
       const path = entityPath(definition, key)

@@ -76,6 +76,11 @@ export class ReadMemory {
     this.#add(bytes)
   }
 
+  /** Call before the data is copied. @throws {Fault} `query-too-large` `requests-full` */
+  holdBytes(bytes: number): void {
+    this.#add(bytes)
+  }
+
   /** Also for a read that has caught the refusal, because its result would lack data. */
   throwIfRefused(): void {
     if (this.#end?.refusal !== undefined) throw this.#end.refusal

@@ -1,16 +1,27 @@
 // The types of SQL over entities.
 
-export type ColumnKind = 'string' | 'number' | 'boolean' | 'bigint' | 'date' | 'json'
+/** The kind of a single value. An `integer` is a number that is whole and exact. */
+export type ValueKind = 'string' | 'number' | 'integer' | 'boolean' | 'bigint' | 'date' | 'json'
+
+/** A single value, a list such as `['string']`, or a nested object such as `{ city: 'string' }`. */
+export type ColumnKind = ValueKind | readonly [ColumnKind] | { readonly [field: string]: ColumnKind }
 
 /** The kinds that can hold a value of this type. */
-type KindOf<T> =
-  | 'json'
-  | (unknown extends T ? ColumnKind : never)
-  | (T extends string ? 'string' : never)
-  | (T extends number ? 'number' : never)
-  | (T extends boolean ? 'boolean' : never)
-  | (T extends bigint ? 'bigint' : never)
-  | (T extends Date ? 'date' : never)
+type KindOf<T> = 'json' | (unknown extends T ? ColumnKind : ExactKindOf<NonNullable<T>>)
+
+type ExactKindOf<T> = T extends string
+  ? 'string'
+  : T extends number
+    ? 'number' | 'integer'
+    : T extends boolean
+      ? 'boolean'
+      : T extends bigint
+        ? 'bigint'
+        : T extends Date
+          ? 'date'
+          : T extends readonly (infer V)[] | ReadonlySet<infer V>
+            ? readonly [KindOf<V>]
+            : { readonly [F in keyof T]?: KindOf<T[F]> }
 
 type ItemOf<T> = T extends
   | ReadonlyMap<unknown, infer V>

@@ -598,10 +598,14 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   /** Fields of `index` that rows only return. They cannot be compared, cost less, and do not count towards its 16. */
   readonly carries?: readonly string[]
   /**
-   * Adjusts the type's SQL table, which has the top-level fields of the initial state. Give a field a kind, leave it out
-   * with `false`, or make its items the table `TYPE_FIELD` with `[{ price: 'number' }]`.
+   * Adjusts the type's SQL table, which has the top-level fields of the initial state. Give a field a kind, such as
+   * `'date'`, `['string']` or `{ city: 'string' }`, leave it out with `false`, or make its items the table `TYPE_FIELD`
+   * with `[{ price: 'number' }]`. With this option, even if it is empty, a change that makes a field unfit for its
+   * column fails with `state-unfit`.
    */
   readonly columns?: Columns<NoInfer<S>>
+  /** The state as its SQL table shows it. @internal */
+  shownInSql?(state: NoInfer<S>): unknown
   /** Fields of `index` that a client with these roles may neither see nor compare. @internal */
   hiddenFields?(roles: ReadonlySet<string>): readonly string[]
   /** The text in which a query's `words` are looked for. */

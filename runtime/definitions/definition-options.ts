@@ -41,6 +41,7 @@ const options: Record<keyof ActorDefinition['spec'], true> = {
   resources: true,
   retriesAsks: true,
   search: true,
+  shownInSql: true,
   snapshots: true,
   started: true,
   state: true,

@@ -363,6 +363,7 @@ export const faultTable = {
   'stash-full': ['refusal', 429, 'error'],
   'stash-misused': ['bug', 400],
   'state-missing': ['refusal', 400, 'unstartable'],
+  'state-unfit': ['bug', 400, 'unwritable', 'error'],
   'state-unmovable': ['refusal', 400],
   'step-failed': ['refusal', 400, 'error'],
   'step-timeout': ['refusal', 400, 'error', 'shown'],

@@ -1,7 +1,7 @@
 // Runs the SQL engines of simulated nodes on one real thread. Each request blocks, so it takes no simulated time.
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
-import type { EngineLink, EngineResponse } from '../../node/features/sql/engine/protocol.ts'
+import type { EngineLink, EngineOptions, EngineResponse } from '../../node/features/sql/engine/protocol.ts'
 
 export interface SqlThreadStart {
   readonly port: MessagePort
@@ -18,7 +18,7 @@ const real = { Worker, wait: Atomics.wait.bind(Atomics) }
 let thread: (SqlThreadStart & { readonly worker: Worker }) | undefined
 let engines = 0
 
-export function startSimulatedEngine(memoryMiB: number): EngineLink {
+export function startSimulatedEngine({ memoryMiB }: EngineOptions): EngineLink {
   const engine = ++engines
   const own = (thread ??= startThread())
   let isClosed = false

@@ -20,7 +20,8 @@ import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
 import type { Prepared } from '../../../runtime/protocol/transaction-messages.ts'
 import type { WalkRequest, WalkedEntity, EntityPage, ShardWalk } from './change-calls.ts'
 
-const readAtOnce = 32
+/** The size of a state is known only once it has been read, so a page begins with few, and reads more if they are small. */
+const readAtOnce = { least: 2, most: 32 }
 /** An owner's page ends before the state that would take it past this. */
 const pageBytes = 4_194_304
 
@@ -96,10 +97,10 @@ export class EntityWalk {
     const own = heads.filter(({ id }) => entityKeyOf(id) !== undefined && shards.has(shardOf(id)))
     const [entities, versions] = [[] as WalkedEntity[], [definition.version]]
     if (request.onlyHeads === true) return { entities: own.map(listedOf), next, versions }
-    let bytes = 0
+    let [bytes, count] = [0, readAtOnce.least]
     while (own.length > 0) {
       const read = await Promise.all(
-        own.splice(0, readAtOnce).map((head) => walked(durability, definition, head, request)),
+        own.splice(0, count).map((head) => walked(durability, definition, head, request)),
       )
       for (const entity of read.flat()) {
         bytes += durability.codec.encode(
@@ -113,6 +114,8 @@ export class EntityWalk {
         if (bytes > pageBytes && last !== undefined) return { entities, next: last.path, versions }
         entities.push(entity)
       }
+      const fitting = Math.ceil(((pageBytes - bytes) * entities.length) / Math.max(1, bytes))
+      count = Math.min(readAtOnce.most, 4 * count, Math.max(readAtOnce.least, fitting))
     }
     return { entities, next, versions }
   }

@@ -8,7 +8,7 @@ import { queryTimeoutMsDefault } from '../queries/index.ts'
 import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
-import type { EngineLink, SqlResult } from './engine/protocol.ts'
+import type { EngineLink, EngineOptions, SqlResult } from './engine/protocol.ts'
 import type { NodeSql, Statement } from './node-sql.ts'
 
 /** Takes the path of the erased actor. */
@@ -18,7 +18,7 @@ type SqlNode = Parameters<typeof liveHubOf>[0]
 
 interface SqlModules {
   readonly NodeSql: typeof NodeSql
-  startEngine(this: void, memoryMiB: number): EngineLink
+  startEngine(this: void, options: EngineOptions): EngineLink
 }
 
 export class LazySql {
@@ -36,6 +36,11 @@ export class LazySql {
     return await (await (this.#loading ??= this.#load())).run(statement)
   }
 
+  /** See `SqlSession.progress`. */
+  async progress(): Promise<[type: string, loadedCount: number][]> {
+    return (await this.#loading)?.progress ?? []
+  }
+
   /** Starts to load the types that have `columns`. A simulated node loads them at their first use. */
   preload(types: readonly ActorDefinition[]): void {
     const kept = types.filter(({ spec }) => spec.columns !== undefined)
@@ -47,7 +52,7 @@ export class LazySql {
     calls.serve(eraseCall, (path) => this.#eraseOwn(path))
   }
 
-  /** Drops the copies on all nodes. One that does not answer deletes the rows in its next catch-up. */
+  /** Deletes the rows on all nodes. One that does not answer deletes them in its next catch-up. */
   async erase(path: string, cluster: Cluster | undefined): Promise<void> {
     const others = [...(cluster?.facts.members() ?? [])].filter(
       (one) => isTrusted(one) && one.number !== cluster?.member,
@@ -57,7 +62,7 @@ export class LazySql {
   }
 
   async #eraseOwn(path: string): Promise<null> {
-    ;(await this.#loading)?.erase([path])
+    ;(await this.#loading)?.erase(path)
     return null
   }
 

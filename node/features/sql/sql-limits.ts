@@ -6,6 +6,10 @@ import { memoryLimitBytes } from '../../platform/system/system-usage.ts'
 export const sqlReadMsMax = 5_000
 /** The same for a statement of `troupe sql`. */
 export const sqlOperatorMsMax = 60_000
+/** SQL statements that wait or run on one node. */
+export const sqlStatementsMax = 1_024
+/** The same for one caller. */
+export const sqlCallerStatementsMax = 256
 /** The memory of a node's SQL engine, in MiB. With less than 4 GiB, it gets a quarter. */
 export const sqlMemoryMiBDefault = 1_024
 

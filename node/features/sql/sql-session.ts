@@ -3,30 +3,30 @@
 // Statements go in rounds. A round catches up the types of all waiting statements until it has seen every transaction
 // whole, sends the changed rows, and then starts those statements. The engine keeps that order, and only a round or a
 // load changes a table. So a statement sees each write that was acknowledged before it began, and no half transaction.
-import { copyData } from '../../../runtime/base/copy-data.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { invariant } from '../../../runtime/base/invariant.ts'
 import { expired, within } from '../../../runtime/time/timeout.ts'
 import { readWhole } from '../changes/whole-transactions.ts'
 import { sqlInvalid } from './engine/engine-client.ts'
+import { ResultCache } from './result-cache.ts'
 import { sqlReadMsMax } from './sql-limits.ts'
 import { TypeCopy } from './type-copy.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { WholeDeps } from '../changes/whole-transactions.ts'
 import type { EngineClient } from './engine/engine-client.ts'
-import type { RunRequest, SqlResult } from './engine/protocol.ts'
+import type { Parsed, RunRequest, SqlResult } from './engine/protocol.ts'
 import type { CopyDeps } from './type-copy.ts'
 
-/** Estimated bytes of the results of reads that a node keeps until one of their types changes. */
-const cachedBytesMost = 4_194_304
-const cachedOverheadBytes = { result: 500, row: 100 }
+const parsedTextsMost = 1_000
 /** A longer load is logged. */
 const quietLoadMs = 2_000
 
 export interface SessionDeps extends WholeDeps, CopyDeps {
   /** The copy of this type has ended the engine. */
   loadFailed(type: string, fault: Fault): void
+  /** Whether this caller has several statements that wait or run. */
+  hasQueue(caller: string): boolean
 }
 
 /** Undefined if it only wanted the catch-up. */
@@ -38,12 +38,6 @@ interface Waiting extends PromiseWithResolvers<Started> {
   readonly request: RunRequest | undefined
 }
 
-interface Cached {
-  readonly versions: string
-  readonly result: Promise<SqlResult>
-  bytes: number
-}
-
 export class SqlSession {
   readonly engine: EngineClient
   readonly #deps: SessionDeps
@@ -53,9 +47,8 @@ export class SqlSession {
   #isInRound = false
   /** The versions of some copies that were last found whole together, by the names of their types. */
   readonly #whole = new Map<string, string>()
-  /** The oldest first. */
-  readonly #cache = new Map<string, Cached>()
-  #cachedBytes = 0
+  readonly #parsed = new Map<string, Promise<Parsed>>()
+  readonly #cache = new ResultCache()
 
   constructor(engine: EngineClient, deps: SessionDeps) {
     this.engine = engine
@@ -67,27 +60,43 @@ export class SqlSession {
     return this.#copies.get(type)?.definition
   }
 
-  /** @throws {Fault} `index-incomplete` `query-timeout` `query-invalid` `query-too-large` */
+  /** @throws {Fault} `query-invalid` */
+  parse(text: string): Promise<Parsed> {
+    const parsed = this.#parsed.get(text) ?? this.engine.call('parse', text)
+    if (this.#parsed.size >= parsedTextsMost) this.#parsed.clear()
+    this.#parsed.set(text, parsed)
+    return parsed
+  }
+
+  get definitions(): ActorDefinition[] {
+    return Array.from(this.#copies.values(), ({ definition }) => definition)
+  }
+
+  /** Other callers may share the result, so copy it before it is changed. @throws {Fault} `index-incomplete` `query-timeout` `query-invalid` `query-too-large` */
   async run(
     definitions: readonly ActorDefinition[],
     request: RunRequest,
     waitMs: number,
+    signal: AbortSignal | undefined,
   ): Promise<SqlResult> {
     const { clock } = this.#deps.host
     const copies = definitions.map((definition) => this.#copyOf(definition))
     const loading = copies.filter(({ isLoaded }) => !isLoaded)
     const loads = Promise.all(loading.map((copy) => this.#load(copy)))
-    if (loading.length > 0 && (await within(clock, { ms: waitMs }, loads)) === expired)
+    if (loading.length > 0 && (await within(clock, { ms: waitMs }, loads)) === expired) {
+      const loadedCount = loading.reduce((sum, copy) => sum + copy.loadedCount, 0)
       throw new Fault(
         'index-incomplete',
-        `Cannot run SQL: the tables of ${namesOf(loading)} are being loaded`,
-        {
-          hint: 'Retry. The load goes on.',
-        },
+        `Cannot run SQL: the tables of ${namesOf(loading)} are being loaded, and have ${loadedCount} entities so far`,
+        { hint: 'Retry. The load goes on.', details: { loadedCount } },
       )
+    }
     const started = await this.#join(copies, request)
     invariant(started !== undefined, 'A round did not start a statement')
-    return await started.result
+    const cancel = (): void => void this.engine.call('cancel', request.number).catch(() => undefined)
+    if (signal?.aborted === true) cancel()
+    signal?.addEventListener('abort', cancel)
+    return await started.result.finally(() => signal?.removeEventListener('abort', cancel))
   }
 
   /** `refresh` then loads the type. */
@@ -99,7 +108,25 @@ export class SqlSession {
   async refresh(): Promise<void> {
     for (const copy of this.#copies.values()) {
       await (copy.isLoaded ? this.#join([copy], undefined) : this.#load(copy))
+      await copy.removeRemains()
     }
+  }
+
+  /** Deletes the rows and results that an erasure has left. `refresh` later frees their memory. */
+  async erased(type: string): Promise<void> {
+    this.#cache.dropType(type)
+    const copy = this.#copies.get(type)
+    if (copy?.isLoaded === true) await this.#join([copy], undefined)
+  }
+
+  /** The entities that each unfinished load has read so far, by type. */
+  get progress(): [type: string, loadedCount: number][] {
+    return Array.from(this.#loads.keys(), ({ definition, loadedCount }) => [definition.name, loadedCount])
+  }
+
+  close(): void {
+    this.engine.close()
+    this.#cache.close()
   }
 
   #copyOf(definition: ActorDefinition): TypeCopy {
@@ -169,7 +196,7 @@ export class SqlSession {
       for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
       return new Map(copies.flatMap(({ prepared }) => [...prepared]))
     }
-    const [names, before] = [namesOf(copies), versionsOf(copies)]
+    const [names, before] = [namesOf(copies), copies.map(({ version }) => version)]
     const prepared = await catchUp()
     const isKnownWhole = prepared.size === 0 && this.#whole.get(names) === versionsOf(copies)
     if (copies.length > 0 && !isKnownWhole && round.values().some(({ request }) => request !== undefined)) {
@@ -181,7 +208,8 @@ export class SqlSession {
       )
       this.#whole.set(names, versionsOf(copies))
     }
-    if (versionsOf(copies) !== before) this.#dropCached(copies)
+    for (const [at, { definition, version }] of copies.entries())
+      if (version !== before[at]) this.#cache.dropType(definition.name)
     await Promise.all(copies.map((copy) => copy.flush()))
     for (const { request, resolve } of round) resolve(request && { result: this.#start(copies, request) })
     return round
@@ -198,40 +226,17 @@ export class SqlSession {
         `"${path}" has no rows: ${problem.message}`,
         'Repair or erase that entity, or give the field another kind in "columns".',
       )
-    if (request.isOperator) return await this.engine.call('run', request)
+    const { asker } = request
+    if (asker.kind === 'operator') return await this.engine.call('run', request)
     const key = `${namesOf(copies)}\n${request.rowsMax} ${payloadDigest(request.values)} ${request.text}`
-    const versions = versionsOf(copies)
-    let cached = this.#cache.get(key)
-    if (cached?.versions !== versions) {
-      this.#forget(key)
-      cached = { versions, result: this.engine.call('run', request), bytes: 0 }
-      this.#keep(key, cached)
-    }
-    return copyData(await cached.result)
-  }
-
-  #keep(key: string, cached: Cached): void {
-    this.#cache.set(key, cached)
-    const weigh = ({ rows, bytes }: SqlResult): void => {
-      if (this.#cache.get(key) !== cached) return
-      cached.bytes =
-        cachedOverheadBytes.result + key.length + 2 * bytes + cachedOverheadBytes.row * rows.length
-      this.#cachedBytes += cached.bytes
-      for (const oldest of this.#cache.keys()) if (this.#cachedBytes > cachedBytesMost) this.#forget(oldest)
-    }
-    cached.result.then(weigh, () => this.#cache.get(key) === cached && this.#forget(key))
-  }
-
-  #dropCached(copies: readonly TypeCopy[]): void {
-    for (const key of this.#cache.keys()) {
-      const names = key.slice(0, key.indexOf('\n')).split(', ')
-      if (copies.some(({ definition }) => names.includes(definition.name))) this.#forget(key)
-    }
-  }
-
-  #forget(key: string): void {
-    this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0
-    this.#cache.delete(key)
+    const [versions, cached] = [versionsOf(copies), this.#cache.get(key)]
+    // A caller with a long queue must not take others into it.
+    const isHeldUp = (caller = asker.caller): boolean => caller !== asker.caller && this.#deps.hasQueue(caller)
+    if (cached?.versions === versions && !isHeldUp(cached.pendingFor)) return await cached.result
+    const result = this.engine.call('run', request)
+    const types = copies.map(({ definition }) => definition.name)
+    this.#cache.set(key, { types, versions, result, pendingFor: asker.caller })
+    return await result
   }
 }
 

@@ -1,4 +1,5 @@
 // The `sql` tag: joins nested templates, and numbers the bound values.
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Sql } from '../../../runtime/contracts/sql.ts'
 
@@ -36,7 +37,13 @@ class Template {
   #text(bound: unknown[]): string {
     return this.#strings.raw.reduce((text, part, at) => {
       const value = this.#values[at - 1]
-      return `${text}${value instanceof Template ? value.#text(bound) : `$${bound.push(value)} `}${part}`
+      return `${text}${value instanceof Template ? value.#text(bound) : `$${numberOf(value, bound)} `}${part}`
     })
   }
+}
+
+/** Equal values share a number, so that DuckDB recognizes one expression in both `select` and `group by`. */
+function numberOf(value: unknown, bound: unknown[]): number {
+  const at = bound.findIndex((one) => isDeepStrictEqual(one, value))
+  return at === -1 ? bound.push(value) : at + 1
 }

@@ -5,6 +5,9 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { invariant } from '../../../runtime/base/invariant.ts'
 import { columnsOf, tablesOf } from '../../../runtime/definitions/sql-tables.ts'
+import { memoryBudget } from '../../platform/memory/memory-budget.ts'
+import { adviceFor } from './column-advice.ts'
+import { cellBytes } from './engine/protocol.ts'
 import { cellsOf } from './rows.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Table } from '../../../runtime/definitions/sql-tables.ts'
@@ -16,7 +19,7 @@ import type { EntityPage, WalkedEntity } from '../changes/change-calls.ts'
 
 const pathsPerPage = 256
 /** Changed entities whose rows wait for the end of a catch-up. More are applied at once, which no statement sees. */
-const bufferedEntitiesMost = 2_000
+const bufferedMost = { entities: 2_000, bytes: 1_048_576 }
 
 export interface CopyDeps {
   readonly changes: EntityChanges
@@ -39,6 +42,8 @@ export class TypeCopy {
   readonly definition: ActorDefinition
   /** Rises with each change of the rows. */
   version = 0
+  /** How many entities its load has read so far. */
+  loadedCount = 0
   /** The transaction of each entity that was last read as prepared, by path. */
   readonly prepared: Map<string, string> = new Map()
   /** Why an entity has no rows, by path. Its next change may repair it. */
@@ -52,6 +57,9 @@ export class TypeCopy {
   #position: string | undefined = undefined
   /** The cells of each table, by key. Empty for an entity without rows. */
   #buffered = new Map<string, Cell[][]>()
+  #bufferedBytes = 0
+  /** The engine still has the bytes of an entity that has been erased or forgotten. */
+  #hasRemains = false
 
   /** @throws {Fault} `definition-invalid` */
   constructor(definition: ActorDefinition, engine: EngineClient, deps: CopyDeps) {
@@ -65,18 +73,24 @@ export class TypeCopy {
     return this.#position !== undefined
   }
 
+  get #isBufferFull(): boolean {
+    return this.#buffered.size >= bufferedMost.entities || this.#bufferedBytes >= bufferedMost.bytes
+  }
+
   /** Fills the tables anew. No statement may use them meanwhile. */
   async load(): Promise<void> {
     invariant(!this.isLoaded, 'A complete copy was loaded again')
     for (const known of [this.prepared, this.problems, this.#stamps, this.#buffered]) known.clear()
+    this.loadedCount = this.#bufferedBytes = 0
     const found = await this.#deps.changes.find(this.definition.name, 'start', true)
     await this.#engine.call(
       'define',
-      this.#tables.map((table) => ({ name: table.name, columns: columnsOf(table) })),
+      this.#tables.map((table) => ({ name: table.name, columns: columnsOf(table), advice: adviceFor(this.definition, table) })),
     )
     for await (const page of this.#pages(undefined)) {
       await this.#take(page, found)
-      if (this.#buffered.size >= bufferedEntitiesMost || page.next === null) await this.flush(false)
+      this.loadedCount += page.entities.length
+      if (this.#isBufferFull || page.next === null) await this.flush(false)
       await this.#deps.pace()
     }
     this.version++
@@ -93,12 +107,12 @@ export class TypeCopy {
       for await (const page of this.#pages([...missing])) {
         await this.#take(page, found)
         for (const { path } of page.entities) missing.delete(path)
+        if (this.#isBufferFull) await this.flush()
       }
       for (const path of missing) {
         this.#note({ path, key: entityKeyOf(path) }, false, undefined)
-        this.#stamps.delete(path)
+        if (this.#stamps.delete(path)) this.#hasRemains = true
       }
-      if (this.#buffered.size >= bufferedEntitiesMost) await this.flush()
     }
     this.#position = found.paths?.length === 0 ? found.quietPosition() : await found.position()
   }
@@ -119,14 +133,25 @@ export class TypeCopy {
   async flush(replaces = true): Promise<void> {
     const buffered = this.#buffered
     if (buffered.size === 0) return
+    const bytes = this.#bufferedBytes
     this.#buffered = new Map()
+    this.#bufferedBytes = 0
     const replaced = replaces ? [...buffered.keys()] : []
     const parts: EngineCalls['apply']['input'] = this.#tables.map(({ name }, at) => ({
       table: name,
       replaced,
       cells: [...buffered.values()].flatMap((tables) => tables[at] ?? []),
     }))
-    await this.#engine.call('apply', parts)
+    // Statements wait for these rows, so they are never refused. The caches shrink to make room.
+    memoryBudget.reserve(bytes, 'always')
+    await this.#engine.call('apply', parts).finally(() => memoryBudget.release(bytes))
+  }
+
+  /** Has the engine free the rows of erased and forgotten entities. Call after `flush`. */
+  async removeRemains(): Promise<void> {
+    if (!this.#hasRemains) return
+    this.#hasRemains = false
+    await this.#engine.call('rewrite', this.#tables.map(({ name }) => name))
   }
 
   async *#pages(
@@ -180,7 +205,11 @@ export class TypeCopy {
     this.#buffered.set(key, [])
     try {
       if (problem !== undefined) this.problems.set(path, problem)
-      else if (hasState) this.#buffered.set(key, cellsOf(this.#tables, key, state))
+      else if (hasState) {
+        const cells = cellsOf(this.#tables, key, this.definition.spec.shownInSql?.(state) ?? state)
+        this.#buffered.set(key, cells)
+        this.#bufferedBytes += cellBytes(cells)
+      }
     } catch (error) {
       this.problems.set(path, { message: describeThrown(error).message })
     }

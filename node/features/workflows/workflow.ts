@@ -4,7 +4,7 @@ import { isThenable } from '../../../runtime/base/thenable.ts'
 import { workflowInvalid } from './faults.ts'
 import { historyEvents, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
-import { indexWith, runDetails, runFields } from './summary.ts'
+import { indexWith, runDetails, runFields, statusOf } from './summary.ts'
 import { WorkflowRun } from './run.ts'
 import { ticketsIn } from './tickets.ts'
 import { statusForUser } from './user-status.ts'
@@ -104,6 +104,7 @@ export function defineWorkflow<
     messageWithId: 'signal',
     checksEvents: true,
     hasBuiltInHandlers: true,
+    shownInSql: (history) => ({ ...history, status: statusOf(history) }),
     index: index === undefined ? runFields : indexWith(index as never),
     ...(indexVersion !== undefined && { indexVersion }),
     ...(view && {

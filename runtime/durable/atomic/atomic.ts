@@ -19,6 +19,7 @@ import { reopenAfterUndo } from '../../cell/resources/resources.ts'
 import { entityUnknown, isMissing, refuseRecreation } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { AssignmentWatch } from './assignment-watch.ts'
+import { ColumnCheck } from './column-check.ts'
 import { DirectChangeCheck } from './direct-change-check.ts'
 import { SavedState } from './saved-state.ts'
 import { storedCopy } from '../state/stored-copy.ts'
@@ -66,6 +67,7 @@ export class Atomic implements AtomicContext, WriteMode {
   /** The last change whose record has left a replaced state in the journal. */
   #appendedChange: ReplacingChange | undefined
   readonly #mutations: MutationCheck | undefined
+  readonly #columns: ColumnCheck | undefined
 
   constructor(cell: Cell, stored: StoredState, gate: OutputGate, replacedBy?: ReplacingChange) {
     this.#appendedChange = replacedBy
@@ -75,6 +77,7 @@ export class Atomic implements AtomicContext, WriteMode {
     this.gate = gate
     this.#saved = cell.definition.keepsState ? new SavedState(cell, stored) : undefined
     this.#mutations = cell.host.isStrict && !cell.definition.keepsState ? new MutationCheck(cell) : undefined
+    this.#columns = cell.definition.spec.columns && new ColumnCheck(cell)
   }
 
   get replacedBy(): ReplacingChange | undefined {
@@ -160,6 +163,7 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#log.owner.beginCommitting()
     try {
       this.#saved?.begin()
+      this.#columns?.begin()
     } catch (error) {
       open.failure = { error }
     }
@@ -274,6 +278,7 @@ export class Atomic implements AtomicContext, WriteMode {
 
   stateReplaced(): void {
     this.#saved?.reset()
+    this.#columns?.reset()
     this.#directChanges?.end()
     this.#view = this.#lent = this.#appendedChange = undefined
     this.#mutations?.accept()
@@ -287,6 +292,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const saved = open && (this.#saved?.close(open.emptyState).change ?? this.#createdState(open))
     if (open === undefined || (saved === undefined && !open.hasEffects)) return undefined
     // A prepared change must be able to commit.
+    if ((saved ?? open.events) !== undefined) this.#columns?.check()
     if ((saved ?? open.events) !== undefined && this.#mustBeIndexed)
       indexFieldsOf(this.#cell.definition, this.#saved?.copy() ?? copyData(this.#cell.state))
     const { id, staging, owner } = this.#log
@@ -333,16 +339,15 @@ export class Atomic implements AtomicContext, WriteMode {
       } else if (receipt !== undefined && !this.#cell.isStashing && !isDeferred)
         receipt.hadNoEffect?.(reply, this.#log.willHaveData === true)
       if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
-      const isChecked =
-        (saved ?? events) !== undefined &&
-        this.#mustBeIndexed &&
-        this.#cell.participant?.prepared === undefined
+      const isChecked = (saved ?? events) !== undefined && this.#cell.participant?.prepared === undefined
+      if (isChecked) this.#columns?.check()
       const fields = isChecked ? this.#indexFields(retired, 'throw') : undefined
       if (forgets) this.#cell.extras.durable?.room?.forget()
       this.#appendChange({ events, saved, forgets, retired, fields })
       if ((closing ?? saved) !== undefined)
         this.#saved?.commit({ ...closing, retired, change: saved }, open.emptyState)
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
+      this.#columns?.committed()
     } catch (error) {
       this.#lent = undefined
       return (open.failure = { error })

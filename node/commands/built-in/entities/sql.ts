@@ -1,6 +1,6 @@
 // sql: runs one SELECT over the stored entities, or lists the tables.
 import { isRef } from '../../../../runtime/messaging/ref.ts'
-import { columnsOf, tablesOf } from '../../../../runtime/definitions/sql-tables.ts'
+import { columnsOf, kindText, tablesOf } from '../../../../runtime/definitions/sql-tables.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { optional, text } from '../../framework/parameters.ts'
@@ -13,6 +13,8 @@ export interface SqlAnswer {
   readonly columns: readonly string[]
   /** As exact JSON. */
   readonly rows: readonly Record<string, unknown>[]
+  /** Only with the list of tables: the types that are being loaded, with their entities so far. */
+  readonly loading?: readonly { readonly type: string; readonly loadedCount: number }[]
 }
 
 export const sql: Command<{ readonly statement: string | undefined }, SqlAnswer> = defineCommand({
@@ -24,7 +26,7 @@ export const sql: Command<{ readonly statement: string | undefined }, SqlAnswer>
   parameters: { statement: optional(text('the statement; without it, the tables are listed')) },
   examples: ['sql', 'sql "select count(*) from account"'],
   view: async () => (await import('./sql.view.ts')).sql,
-  async run({ statement }, { node }) {
+  async run({ statement }, { node, signal }) {
     const { register } = node.entityManager
     const definitions = register.names
       .flatMap((name) => register.get(name)?.definition ?? [])
@@ -35,17 +37,19 @@ export const sql: Command<{ readonly statement: string | undefined }, SqlAnswer>
         .map((table) => ({
           table: table.name,
           columns: columnsOf(table)
-            .map((column) => column.join(' '))
+            .map(([name, kind]) => `${name} ${kindText(kind)}`)
             .join(', '),
         }))
-      return { columns: ['table', 'columns'], rows }
+      const loading = (await node.sql.progress()).map(([type, loadedCount]) => ({ type, loadedCount }))
+      return { columns: ['table', 'columns'], rows, loading }
     }
     const { columns, rows } = await node.sql.run({
       text: statement,
       values: [],
       definitions,
       rowsMax: sqlRowsMax,
-      isOperator: true,
+      asker: { kind: 'operator' },
+      signal,
     })
     return { columns, rows: rows.map((row) => toExactJson(row, isRef) as Record<string, unknown>) }
   },

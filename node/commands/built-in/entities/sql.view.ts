@@ -1,5 +1,6 @@
 // Console output for `sql`.
 import { fieldText } from '../../framework/format/field-text.ts'
+import { plainJson } from '../../framework/format/plain-json.ts'
 import { tableLines } from '../../framework/format/columns.ts'
 import type { sql as command } from './sql.ts'
 import type { Column } from '../../framework/format/columns.ts'
@@ -14,7 +15,7 @@ export const sql: ViewOf<typeof command> = {
       title: style.safe(name.toUpperCase(), 40),
       field: name,
       ...(rows.some((row) => typeof row[name] === 'number') && { align: 'right' }),
-      text: (row) => style.safe(fieldText(row[name]), 1_000),
+      text: (row) => style.safe(fieldText(plainJson(row[name])), 1_000),
     }))
     return tableLines(rows, shown, style).join('\n')
   },

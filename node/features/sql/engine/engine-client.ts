@@ -4,6 +4,8 @@ import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { sqlMemoryVariable } from '../sql-limits.ts'
 import type { EngineCalls, EngineLink, EngineProblem } from './protocol.ts'
 
+const changesTables = new Set<keyof EngineCalls>(['define', 'apply', 'rewrite'])
+
 export class EngineClient {
   /** The tables are gone, or cannot be trusted. */
   hasEnded = false
@@ -24,10 +26,10 @@ export class EngineClient {
   ): Promise<EngineCalls[M]['answer']> {
     const response = await this.#link.send(method, input)
     if ('answer' in response) return response.answer as EngineCalls[M]['answer']
-    const { problem, message } = response
-    if (problem === 'ended' || problem === 'missing' || method === 'apply' || method === 'define')
+    const { problem, message, hint } = response
+    if (problem === 'ended' || problem === 'missing' || changesTables.has(method))
       this.close()
-    throw faultOf(problem, message)
+    throw faultOf(problem, message, hint)
   }
 
   close(): void {
@@ -43,7 +45,13 @@ export function sqlInvalid(
   return new Fault('query-invalid', `Cannot run SQL: ${problem}`, { hint })
 }
 
-function faultOf(problem: EngineProblem, message: string): Fault {
+export function sqlBusy(problem: string): Fault {
+  return new Fault('query-timeout', `Cannot run SQL: ${problem}`, {
+    hint: 'Retry. If it happens often, narrow the slow statements.',
+  })
+}
+
+function faultOf(problem: EngineProblem, message: string, hint: string | undefined): Fault {
   const text = message
     .split('\n')
     .filter((line) => line.trim() !== '' && !/^LINE \d|^\s*\^/.test(line))
@@ -53,13 +61,15 @@ function faultOf(problem: EngineProblem, message: string): Fault {
   const memoryHint = `Narrow the statement, leave out large fields with "columns", or raise ${sqlMemoryVariable}.`
   switch (problem) {
     case 'invalid':
-      return sqlInvalid(text)
+      return sqlInvalid(text, hint)
     case 'too-large':
       return new Fault('query-too-large', `Cannot run SQL: ${text}`, {
         hint: 'Add a limit, or select fewer columns.',
       })
     case 'timeout':
       return new Fault('query-timeout', `Cannot run SQL: ${text}`, { hint: 'Narrow the statement.' })
+    case 'busy':
+      return sqlBusy(text)
     case 'memory':
       return new Fault('query-too-large', 'Cannot run SQL: its engine is out of memory', { hint: memoryHint })
     case 'missing':
@@ -71,7 +81,7 @@ function faultOf(problem: EngineProblem, message: string): Fault {
         /MiB/.test(text) ? 'query-too-large' : 'query-timeout',
         `Cannot run SQL: its engine has stopped, because ${text}`,
         {
-          hint: `The next statement starts it again. ${memoryHint}`,
+          hint: `It starts again by itself. ${/MiB/.test(text) ? memoryHint : 'Retry.'}`,
         },
       )
   }

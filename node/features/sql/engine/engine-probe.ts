@@ -5,11 +5,13 @@ import { startEngineProcess } from './engine-process.ts'
 
 /** @returns the version of DuckDB @throws {Fault} `library-missing` `query-too-large` `option-invalid` */
 export async function probeSqlEngine(): Promise<string> {
-  const engine = new EngineClient(startEngineProcess(sqlMemoryMiB()))
+  const memoryMiB = sqlMemoryMiB()
+  const engine = new EngineClient(startEngineProcess({ memoryMiB, stallMs: sqlReadMsMax, ended() {} }))
   const text = 'select version() as version'
   try {
     await engine.call('parse', text)
-    const request = { text, values: [], timeoutMs: sqlReadMsMax, rowsMax: 1, isOperator: true }
+    const asker = { kind: 'operator' } as const
+    const request = { number: 1, text, values: [], tables: [], limits: undefined, rowsMax: 1, asker }
     return String((await engine.call('run', request)).rows[0]?.['version'])
   } finally {
     engine.close()

@@ -1,12 +1,14 @@
 // Starts the process of a node's SQL engine, and sends it requests.
 import { fork } from 'node:child_process'
-import type { EngineLink, EngineProblem, EngineResponse } from './protocol.ts'
+import { readFileSync } from 'node:fs'
+import type { EngineLink, EngineOptions, EngineProblem, EngineResponse } from './protocol.ts'
 
 const entry = new URL(`./engine-entry${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url)
 /** Characters of the process's standard error that are kept to explain its end. */
 const errorTextMost = 4_000
+const stallCheckMs = 1_000
 
-export function startEngineProcess(memoryMiB: number): EngineLink {
+export function startEngineProcess({ memoryMiB, stallMs, ended }: EngineOptions): EngineLink {
   // It gets none of the node's secrets. Each running statement takes a thread of the pool.
   const { PATH, SystemRoot, LD_LIBRARY_PATH } = process.env
   const child = fork(entry, [String(memoryMiB)], {
@@ -19,10 +21,23 @@ export function startEngineProcess(memoryMiB: number): EngineLink {
   let [lastId, lastWords, errorText, hasAnswered] = [0, '', '', false]
   let ending: { readonly problem: EngineProblem; readonly message: string } | undefined
   const end = (message: string, problem: EngineProblem = 'ended'): void => {
-    ending ??= { problem, message }
+    if (ending !== undefined) return
+    ending = { problem, message }
     for (const [id, resolve] of pending) resolve({ id, ...ending })
     pending.clear()
+    clearInterval(stallCheck)
+    ended()
   }
+  // A starved engine is as silent as a frozen one, but its CPU time still grows.
+  let still: { readonly ticks: number | undefined; checks: number } = { ticks: undefined, checks: 0 }
+  const stallCheck = setInterval(() => {
+    const ticks = pending.size === 0 ? undefined : cpuTicksOf(child.pid)
+    if (ticks === undefined || ticks !== still.ticks) still = { ticks, checks: 0 }
+    else if (++still.checks * stallCheckMs >= stallMs) {
+      end(`it has used no CPU time for ${stallMs / 1_000} s`)
+      child.kill('SIGKILL')
+    }
+  }, stallCheckMs).unref()
   const reasons: Readonly<Record<string, string>> = {
     memory: `it needed more than its ${memoryMiB} MiB`,
     timeout: 'a statement ran on after its time',
@@ -42,6 +57,7 @@ export function startEngineProcess(memoryMiB: number): EngineLink {
   })
   child.on('message', (response: EngineResponse) => {
     hasAnswered = true
+    still.checks = 0
     pending.get(response.id)?.(response)
     pending.delete(response.id)
   })
@@ -57,5 +73,16 @@ export function startEngineProcess(memoryMiB: number): EngineLink {
       })
     },
     close: () => void child.kill('SIGKILL'),
+  }
+}
+
+/** Undefined on systems other than Linux, and once the process has ended. */
+function cpuTicksOf(pid: number | undefined): number | undefined {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
+    const [user, system] = stat.slice(stat.lastIndexOf(')') + 2).split(' ').slice(11)
+    return Number(user) + Number(system)
+  } catch {
+    return undefined
   }
 }

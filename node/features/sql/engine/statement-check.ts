@@ -43,7 +43,13 @@ export const unrepeatableFunctions: ReadonlySet<string> = new Set([
 /** @throws {EngineError} */
 export function checkStatement(tree: Node): Parsed {
   const { error, error_message: message, statements } = tree
-  if (error === true) refuse(/only select/i.test(String(message)) ? 'it is not a SELECT' : String(message))
+  if (error === true && /only select/i.test(String(message))) refuse('it is not a SELECT')
+  if (error === true)
+    throw new EngineError(
+      'invalid',
+      String(message),
+      'Put double quotes around a table or column whose name is a keyword or has a hyphen, as in "order".',
+    )
   if (!Array.isArray(statements) || statements.length !== 1) refuse('it is not exactly one statement')
   const tables = new Set<string>()
   const found: string[] = []

@@ -1,29 +1,59 @@
 // Converts values between JavaScript and DuckDB.
 import * as duckdb from '@duckdb/node-api'
+import { isListKind } from '../../../../runtime/definitions/sql-tables.ts'
 import { EngineError } from './protocol.ts'
 import type { DuckDBAppender, DuckDBType, DuckDBValue } from '@duckdb/node-api'
-import type { ColumnKind } from '../../../../runtime/contracts/sql.ts'
+import type { ColumnKind, ValueKind } from '../../../../runtime/contracts/sql.ts'
 import type { Cell } from './protocol.ts'
 
 const { DuckDBTypeId: ids } = duckdb
 const dayMs = 86_400_000
 
-export const sqlTypes: Readonly<Record<ColumnKind, string>> = {
-  string: 'VARCHAR',
-  number: 'DOUBLE',
-  bigint: 'HUGEINT',
-  boolean: 'BOOLEAN',
-  date: 'TIMESTAMPTZ',
-  json: 'JSON',
+const valueTypes: Readonly<Record<ValueKind, readonly [name: string, type: DuckDBType]>> = {
+  string: ['VARCHAR', duckdb.VARCHAR],
+  number: ['DOUBLE', duckdb.DOUBLE],
+  integer: ['BIGINT', duckdb.BIGINT],
+  bigint: ['HUGEINT', duckdb.HUGEINT],
+  boolean: ['BOOLEAN', duckdb.BOOLEAN],
+  date: ['TIMESTAMPTZ', duckdb.TIMESTAMPTZ],
+  json: ['JSON', duckdb.VARCHAR],
+}
+
+export function quoted(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+export function sqlTypeOf(kind: ColumnKind): string {
+  if (typeof kind === 'string') return valueTypes[kind][0]
+  if (isListKind(kind)) return `${sqlTypeOf(kind[0])}[]`
+  const fields = Object.entries(kind).map(([field, inner]) => `${quoted(field)} ${sqlTypeOf(inner)}`)
+  return `STRUCT(${fields.join()})`
 }
 
 export function appendCell(appender: DuckDBAppender, kind: ColumnKind, cell: Cell): void {
   if (cell === null) appender.appendNull()
+  else if (typeof cell === 'object') appender.appendValue(nestedValue(cell, kind), nestedType(kind))
   else if (kind === 'date') appender.appendTimestampTZ(timestampOf(cell as number))
+  else if (kind === 'integer') appender.appendBigInt(BigInt(cell))
   else if (typeof cell === 'number') appender.appendDouble(cell)
   else if (typeof cell === 'boolean') appender.appendBoolean(cell)
   else if (typeof cell === 'bigint') appender.appendHugeInt(cell)
   else appender.appendVarchar(cell)
+}
+
+function nestedType(kind: ColumnKind): DuckDBType {
+  if (typeof kind === 'string') return valueTypes[kind][1]
+  if (isListKind(kind)) return duckdb.LIST(nestedType(kind[0]))
+  return new duckdb.DuckDBStructType(Object.keys(kind), Object.values(kind).map(nestedType))
+}
+
+function nestedValue(cell: Cell, kind: ColumnKind): DuckDBValue {
+  if (cell === null) return null
+  if (typeof cell !== 'object')
+    return kind === 'date' ? timestampOf(cell as number) : kind === 'integer' ? BigInt(cell) : cell
+  if (isListKind(kind)) return duckdb.listValue(cell.map((item) => nestedValue(item, kind[0])))
+  const fields = Object.entries(kind).map(([field, inner], at) => [field, nestedValue(cell[at] ?? null, inner)])
+  return duckdb.structValue(Object.fromEntries(fields) as Record<string, DuckDBValue>)
 }
 
 /** @throws {EngineError} */
@@ -44,7 +74,7 @@ export function boundValue(value: unknown): readonly [DuckDBValue, DuckDBType] {
   if (items !== undefined && types.size <= 1)
     return [
       duckdb.listValue(items.map(([item]) => item)),
-      duckdb.LIST(type === duckdb.SQLNULL ? duckdb.VARCHAR : type),
+      duckdb.LIST(type),
     ]
   throw new EngineError(
     'invalid',

@@ -6,7 +6,7 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TypeCopy } from '../../../../node/features/sql/type-copy.ts'
-import { app, calendar, customer } from './clinic.ts'
+import { account, app, calendar, customer } from './clinic.ts'
 
 const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-sql-'))
 let service: Awaited<ReturnType<typeof startService>>
@@ -86,12 +86,14 @@ test('values keep their kinds, and a deleted entity has no row', async () => {
   expect(await found()).toEqual([])
 })
 
-test('a value of another kind fails the statement until it is repaired', async () => {
-  await set('odd', { name: 5 })
-  await expect(read('from customer')).rejects.toThrow(/"customer\/odd".*"name"/)
+test('a value of another kind is refused with columns, and otherwise fails the statement until it is repaired', async () => {
+  await expect(set('odd', { name: 5 })).rejects.toMatchObject({ code: 'state-unfit' })
+  const add = (amount: any) => service.node.entity(account, 'odd').ask('add', amount)
+  await add('5')
+  await expect(read('from account')).rejects.toThrow(/"account\/odd".*"balance"/)
   expect(await read('select _key from calendar')).toHaveLength(1)
-  await set('odd', { name: 'even' })
-  expect(await read("select _key from customer where name = 'even'")).toEqual([{ _key: 'odd' }])
+  await service.node.admin.erase('account/odd')
+  expect(await read('from account')).toEqual([])
 })
 
 test('common table expressions are no tables', async () => {
@@ -132,7 +134,7 @@ test.each([
 test('the command lists the tables, and may use the clock', async () => {
   expect((await client.call('sql', {})).rows).toContainEqual({
     table: 'calendar_visits',
-    columns: '_key string, _id number, customer string, start date, price number',
+    columns: '_key string, _id integer, customer string, start date, price number',
   })
   expect(
     (await client.call('sql', { statement: 'select now() > since as is from customer limit 1' })).rows,
