@@ -10,6 +10,7 @@ import { planQuery, queryInvalid, queryTimeoutMsDefault } from '../features/quer
 import { defineCommand } from './app-command.ts'
 import { copyData } from '../../runtime/base/copy-data.ts'
 import { ReadMemory } from './read-memory.ts'
+import { ReadScope } from './read-scope.ts'
 import { sqlTag } from '../features/sql/template.ts'
 import { loadedApps } from './app.ts'
 import type { Loans } from '../features/live-views/replica-pool.ts'
@@ -51,6 +52,13 @@ export interface ReadSpec<N extends string, Given, Input, R> {
   /** The schema of an object. Without it, the read takes no input. */
   readonly input?: StandardSchemaV1<Given, Input>
   readonly http?: HttpBinding
+  /**
+   * Each caller may see all that it returns. Without this, a read fails with `read-unscoped` if it never looks at
+   * `caller`, and uses a type whose access rule depends on the caller.
+   */
+  readonly isForEverybody?: boolean
+  /** The schema of the result. OpenAPI shows it, and the caller receives what it outputs. */
+  readonly result?: StandardSchemaV1 | undefined
   /** A watch calls it again after each write that may change what it has read. Throw a Fault to refuse the caller. */
   run(this: void, input: Input, context: ReadContext): R
 }
@@ -66,15 +74,15 @@ export interface WatchedCall {
  * queries may see different sides of one transaction.
  * @throws {Fault} `command-invalid`
  */
-export function defineRead<N extends string, R, Given = Record<never, never>, Input = Given>({
+export function defineRead<N extends string, R, Given = Record<never, never>, Input = Given, O = never>({
   input,
   run,
   ...spec
-}: ReadSpec<N, Given, Input, R>): AppCommand<{
+}: ReadSpec<N, Given, Input, R> & { readonly result?: StandardSchemaV1<unknown, O> | undefined }): AppCommand<{
   name: N
   parameters: { readonly readInput: Given }
   input: Given
-  result: Awaited<R>
+  result: [O] extends [never] ? Awaited<R> : O
 }> {
   const command = defineCommand({
     summary: `Read "${spec.name}".`,
@@ -89,9 +97,11 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
         })
       const loans: Loans = []
       const memory = new ReadMemory(spec.name, context.node.runtime.host.clock)
+      const scope = new ReadScope()
       try {
-        const result = await run(given as Input, readContext(spec.name, context, loans, memory))
+        const result = await run(given as Input, readContext(spec.name, context, { loans, memory, scope }))
         memory.throwIfRefused()
+        if (spec.isForEverybody !== true) scope.check(spec, context.node.apps.rules)
         // The result may contain parts of a lazy copy.
         return loans.length === 0 ? result : copyData(result)
       } finally {
@@ -107,8 +117,7 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 function readContext(
   name: string,
   { app, node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
-  loans: Loans,
-  memory: ReadMemory,
+  { loans, memory, scope }: { readonly loans: Loans; readonly memory: ReadMemory; readonly scope: ReadScope },
 ): ReadContext {
   const used = { calls: 0, rows: 0 }
   const count = (calls: number, rows: number): void => {
@@ -124,6 +133,7 @@ function readContext(
   return {
     get caller() {
       watched?.usesCaller()
+      scope.hasUsedCaller = true
       return caller
     },
     async query(definition, given = {}) {
@@ -132,6 +142,7 @@ function readContext(
       if ((query.staleMs ?? 0) > 0 || query.allowIncomplete === true)
         throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
       node.registerType(definition)
+      scope.types.add(definition.name)
       const result = await (watched?.dependencies.query(type, planQuery(type, query), (dependsOn) =>
         node.queries.query(type, query, { dependsOn }),
       ) ?? node.queries.query(type, query))
@@ -152,7 +163,10 @@ function readContext(
         rowsMax: readRowsMax,
         asker: { kind: 'read', caller: caller.id },
         isRerun: watched?.dependencies.isRecomputed === true,
-        uses: (definition) => watched?.dependencies.entity(definition.name),
+        uses(definition) {
+          scope.types.add(definition.name)
+          watched?.dependencies.entity(definition.name)
+        },
       })
       count(0, rows.length)
       memory.holdBytes(heapBytes)
@@ -162,6 +176,7 @@ function readContext(
       const path = entityPath(definition, key)
       count(1, 0)
       node.registerType(definition)
+      scope.types.add(definition.name)
       watched?.dependencies.entity(path)
       const read = (): Promise<unknown> =>
         liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)

@@ -1,6 +1,8 @@
 // Finds the rules that would open more than their author has said. An app with such a rule does not start.
 import { bodyOfWorkflow } from '../features/workflows/workflow.ts'
+import { operatorRoleNames } from '../commands/framework/access.ts'
 import { definitionAt } from './exposure-check.ts'
+import { isNarrowedFor, readScopeHint } from './read-scope.ts'
 import { admitsByHandler } from './room-doors.ts'
 import { lacksSchema } from './user-payloads.ts'
 import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
@@ -19,6 +21,21 @@ export function* looseRules(app: App, apps: readonly App[]): Generator<TypeProbl
       const found = find(definition, rules, apps)
       if (found !== undefined) yield { ...found, type: definition.name }
     }
+  yield* uncheckedParameters(app)
+}
+
+/** A handler's schema applies only to what clients send it, so a command must check what it passes on. */
+function* uncheckedParameters(app: App): Generator<TypeProblem> {
+  for (const { name, role, parameters, inputSchema } of app.spec.commands ?? []) {
+    if (operatorRoleNames.includes(role) || inputSchema !== undefined) continue
+    for (const [parameter, { kind, schema }] of Object.entries(parameters))
+      if (kind === 'json' && schema === undefined)
+        yield {
+          type: app.name,
+          problem: `users may call "${name}", whose parameter "${parameter}" has no schema`,
+          hint: `Write ${parameter}: param.json(SUMMARY, SCHEMA).`,
+        }
+  }
 }
 
 /** Leaves out the rules for actors that are spawned later. Those are checked at each request. */
@@ -89,6 +106,7 @@ function rivalQueries(
 
 /** What works, but differently from what an author may expect. */
 export function* closedByDefault(app: App, apps: readonly App[]): Generator<TypeProblem> {
+  yield* undeclaredReads(app, apps)
   for (const [definition, rules] of rulesByDefinition(app, apps)) {
     const { name: type, spec, on } = definition
     const hasSignals = rules.some(({ signals = [] }) => signals.length > 0)
@@ -116,6 +134,21 @@ export function* closedByDefault(app: App, apps: readonly App[]): Generator<Type
         type,
         problem: '"connection.data" is undefined for the seats of users',
         hint: 'If a handler reads it, add: connections: { data: SCHEMA }.',
+      }
+  }
+}
+
+/** Only a run shows which types a read uses, so this lists each read that could be refused. */
+function* undeclaredReads(app: App, apps: readonly App[]): Generator<TypeProblem> {
+  const rules = apps.flatMap((one) => one.rules)
+  const reads = (app.spec.commands ?? []).filter((one) => one.isRead === true && one.isForEverybody !== true)
+  for (const { definition } of app.entities) {
+    const names = reads.flatMap(({ name, role }) => (isNarrowedFor(role, definition.name, rules) ? `"${name}"` : []))
+    if (names.length > 0)
+      yield {
+        type: definition.name,
+        problem: `its access rule depends on the caller, so each of these reads fails if it uses this type without looking at "caller": ${names.join(', ')}`,
+        hint: readScopeHint,
       }
   }
 }

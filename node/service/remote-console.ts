@@ -85,12 +85,11 @@ export const completeLine: AppCommand = defineCommand({
   role: 'user',
   risk: 'low',
   isHidden: true,
-  // Not `text`, because the line may be empty.
-  parameters: { line: param.optional(param.json('the line up to the cursor')) },
+  parameters: { line: param.optional({ ...param.text('the line up to the cursor'), mayBeEmpty: true }) },
   async run(input, context) {
     const { node, caller } = context
     const { access } = node.apps
-    const line = typeof input.line === 'string' ? input.line : ''
+    const line = input.line ?? ''
     const commands = (await commandsFor(context)).filter((command) => access.hasRole(caller, command.role))
     if (!access.hasRole(caller, 'view'))
       return { word: line, candidates: firstWords(commands).filter((word) => word.startsWith(line)) }

@@ -313,6 +313,7 @@ export const faultTable = {
   'quorum-invalid': ['refusal', 400, ...invalid],
   'quorum-unreached': ['refusal', 400],
   'rate-limited': ['refusal', 429, 'resumable', 'shown', 'aboutCaller'],
+  'read-unscoped': ['bug', 500, 'lasting', 'unwatchable'],
   'record-too-large': ['refusal', 413, 'unwritable', 'lasting'],
   'record-unknown': ['refusal', 404, 'lasting'],
   'records-unavailable': ['outage', 503, 'unreached', 'error'],

@@ -1,5 +1,6 @@
 // Commands for registration, credits, quotas and usage.
 import { defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { identity } from 'troupe/identity'
 import { sumUsage, usageKeys } from '../service/metering.ts'
 import { checkName, fail } from '../text.ts'
@@ -207,7 +208,7 @@ export const accountOperations: readonly Operation[] = [
     risk: 'low',
     parameters: {
       source: param.text('name of the offline node'),
-      totals: param.json<Record<string, unknown> | null>(usageKeys.join(', ')),
+      totals: jsonCheckedLater<Record<string, unknown> | null>(usageKeys.join(', ')),
     },
     run: ({ source, totals }, { world, user, transact }) =>
       transact(() => {

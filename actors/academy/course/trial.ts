@@ -1,5 +1,6 @@
 // Sends one test event to code in a private room.
 import { Fault, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { missingFunction } from '../avatar/explain.ts'
 import { avatarMemoryBytesMax, handlers, sampleEvents } from '../avatar/protocol.ts'
 import { fail } from '../text.ts'
@@ -10,8 +11,8 @@ import type { Code } from '../avatar/protocol.ts'
 
 export const trialParameters = {
   event: param.optionOr(param.choice('function to call', handlers), 'onStart'),
-  data: param.option(param.json("the event's fields; default: an example")),
-  memory: param.option(param.json('memory before the event; default: what onStart leaves')),
+  data: param.option(jsonCheckedLater("the event's fields; default: an example")),
+  memory: param.option(jsonCheckedLater('memory before the event; default: what onStart leaves')),
 }
 
 export type TrialInput = InputOf<typeof trialParameters>

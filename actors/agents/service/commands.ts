@@ -1,5 +1,6 @@
 // Commands that generate, review and evaluate pipelines.
 import { defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { requireModel, setupFlags } from '../config.ts'
 import { openProject } from './generations.ts'
 import { renderGeneration, renderMessage } from './render.ts'
@@ -22,7 +23,7 @@ const requestParameters = {
   table: param.option(param.text('the table to write, if the target is a database')),
   with: param.repeated(param.text('a further file or connection of the project to read')),
   sources: param.option(
-    param.json<Endpoint[]>(
+    jsonCheckedLater<Endpoint[]>(
       'further sources with their options, such as [{"path": "pay.csv", "hide": ["salary"]}]',
     ),
   ),

@@ -1,5 +1,6 @@
 // Commands that create, show, decide and verify proposals.
 import { Fault, defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { percentBounds, periodBounds } from '../config.ts'
 import { execute } from '../executor.ts'
 import { governance } from '../governance.ts'
@@ -31,7 +32,7 @@ export const proposalCommands: readonly AppCommand[] = [
     parameters: {
       title: param.text('what is proposed'),
       kind: param.optionOr(param.text('decision, command, or a kind of your own'), 'decision'),
-      payload: param.option(param.json('the data; for a command, { name, input }')),
+      payload: param.option(jsonCheckedLater('the data; for a command, { name, input }')),
       text: param.option(param.text('a description')),
       rule: param.option(param.choice('how votes are counted', rules)),
       quorum: param.option(param.count('the percentage of voters who must take part', percentBounds)),

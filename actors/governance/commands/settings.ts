@@ -1,6 +1,7 @@
 // Commands for voters, contracts and the message policy. Each change is made directly or, with --propose, by vote.
 import { randomUUID } from 'node:crypto'
 import { Fault, defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { findNamed, parseChange } from '../changes.ts'
 import { governance } from '../governance.ts'
 import { compileMessagePolicy, parseMessagePolicy, registryPath } from '../message-policy.ts'
@@ -100,7 +101,7 @@ export const settingsCommands: readonly AppCommand[] = [
     summary: 'Try a contract on sample input, and show its result and steps.',
     role: 'voter',
     risk: 'low',
-    parameters: { name: contractParameter, input: param.json('the argument of check()') },
+    parameters: { name: contractParameter, input: jsonCheckedLater('the argument of check()') },
     async run({ name, input }, { node }) {
       const { contracts } = await governance(node).settings()
       return runContract(findNamed('contract', contracts, name), input, 0)

@@ -1,6 +1,7 @@
 // Commands that read the graph.
 import { once } from 'node:events'
 import { defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
 import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
 import { edgesShown, neighbourhood, noteView } from './note-view.ts'
@@ -151,7 +152,7 @@ export const readCommands: readonly AppCommand[] = [
     ...reader,
     http: { method: 'POST', path: '/query' },
     parameters: {
-      query: param.json<Query>('match, and optionally where, select, order, distinct, limit and offset'),
+      query: jsonCheckedLater<Query>('match, and optionally where, select, order, distinct, limit and offset'),
     },
     run: ({ query }, context) => deviceOf(context).queries.query(query, { signal: context.signal }),
     render: ({ rows, next, warning }) =>
@@ -168,9 +169,9 @@ export const readCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/graphql' },
     parameters: {
       query: param.text('the GraphQL document'),
-      variables: param.option(param.json<Record<string, unknown>>('its variables')),
+      variables: param.option(jsonCheckedLater<Record<string, unknown>>('its variables')),
       operationName: param.option(param.text('the operation to run')),
-      extensions: param.option(param.json('ignored; some clients send it')),
+      extensions: param.option(jsonCheckedLater('ignored; some clients send it')),
     },
     async run(request, context) {
       const { runGraphql } = await import('./graphql.ts')

@@ -1,6 +1,7 @@
 // Commands that change the graph.
 import { randomUUID } from 'node:crypto'
 import { Fault, defineCommand, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { keepLinks } from '../files/keep-links.ts'
 import { checkLinkable } from '../files/names.ts'
 import { renameNode } from '../files/rename.ts'
@@ -12,12 +13,12 @@ import type { AppCommand, AppCommandContext } from 'troupe'
 import type { Operation, Properties } from '../model.ts'
 import type { UpdateResult } from '../store/graph.ts'
 
-const properties = param.option(param.json<Properties>('properties by name; null removes one'))
+const properties = param.option(jsonCheckedLater<Properties>('properties by name; null removes one'))
 const fields = {
   type: param.option(param.text('the type; default note')),
   title: param.option({ ...param.text('the title'), mayBeEmpty: true }),
   text: param.option({ ...param.text('the Markdown text'), mayBeEmpty: true }),
-  tags: param.option(param.json<string[]>('a list that replaces the tags')),
+  tags: param.option(jsonCheckedLater<string[]>('a list that replaces the tags')),
   properties,
 }
 const ends = { from: nodeId, type: param.text('the type of the edge'), to: nodeId }
@@ -121,7 +122,7 @@ export const writeCommands: readonly AppCommand[] = [
     summary: 'Apply several operations atomically.',
     ...writes,
     http: { method: 'POST', path: '/graph/updates' },
-    parameters: { operations: param.json<Operation[]>('a list of put, delete, link and unlink operations') },
+    parameters: { operations: jsonCheckedLater<Operation[]>('a list of put, delete, link and unlink operations') },
     run: ({ operations }, context) => update(context, operations),
   }),
   defineCommand({

@@ -1,12 +1,13 @@
 // Parameters that the server's commands and the local CLI share.
 import { param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import type { Params } from '../definition/pipeline.ts'
 
 /** Rows in a preview of a pipeline's data. */
 const previewRowsMax = 10_000
 
 export const runNumber = param.count('run number', { min: 1, max: Number.MAX_SAFE_INTEGER })
-export const params = param.option(param.json<Params>('parameter values, such as {region: "EU"}'))
+export const params = param.option(jsonCheckedLater<Params>('parameter values, such as {region: "EU"}'))
 export const limit = param.optionOr(param.count('rows to show', { min: 0, max: previewRowsMax }), 100)
 export const dryRunLimit = param.optionOr(
   param.count('rows to show for each task', { min: 0, max: previewRowsMax }),

@@ -1,6 +1,7 @@
 // Commands for projects, definitions and versions.
 import { hash } from 'node:crypto'
 import { defineCommand, Fault, param } from 'troupe'
+import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { hasProjectRole } from 'troupe/identity'
 import { lineageOf } from '../definition/lineage.ts'
 import { parseDefinition, parsePipeline } from '../definition/parse.ts'
@@ -172,7 +173,7 @@ export const pipelineCommands: readonly AppCommand[] = [
       definition,
       params,
       limit,
-      given: param.option(param.json<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources')),
+      given: param.option(jsonCheckedLater<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources')),
     },
     http: { method: 'POST', path: '/pipelines/dry-run' },
     run: async (input, { environment, signal }) =>

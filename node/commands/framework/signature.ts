@@ -43,6 +43,8 @@ export interface CommandMetadata {
   readonly isHidden?: boolean
   /** Made by `defineRead`, so it changes nothing and can be watched. */
   readonly isRead?: boolean
+  /** See `ReadSpec`. */
+  readonly isForEverybody?: boolean
 }
 
 /** Metadata and the parameters for input `I`. */

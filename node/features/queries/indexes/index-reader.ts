@@ -6,6 +6,7 @@ import { missingKey, typeOfKey } from '../plan/sort-key.ts'
 import { pause } from '../../../../runtime/time/pause.ts'
 import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from '../plan/query-plan.ts'
+import { FailedEntities } from './failed-entities.ts'
 import { MatchFinder } from './find-matches.ts'
 import { resultKey } from '../plan/query-text.ts'
 import { UnstoredWrites } from './unstored-writes.ts'
@@ -51,12 +52,14 @@ export class IndexReader {
   /** Used on a shared store. */
   readonly unstored: UnstoredWrites = new UnstoredWrites()
   readonly #deps: EntityIndexDeps
+  readonly #failed: FailedEntities
   /** The last time that the index was found complete. */
   #checked: { shards: string; position: number; atMs: number; table: IndexTable } | undefined = undefined
 
   constructor(index: EntityIndex, deps: EntityIndexDeps) {
     this.index = index
     this.#deps = deps
+    this.#failed = new FailedEntities(deps)
   }
 
   /** The writes of other types do not matter. */
@@ -117,7 +120,8 @@ export class IndexReader {
     let backlog = await this.#catchUp(table, plan, shards, untilMs)
     if (backlog?.isUnusable === true && (await table.retryFailedBefore(this.index.definition.version)))
       backlog = await this.#catchUp(table, plan, shards, untilMs)
-    return backlog
+    if (backlog === null || !isCaughtUp(backlog) || backlog.isUnusable === true) return backlog
+    return (await this.#failed.mightMatch(this.index.definition, table, plan, shards)) ? backlog : null
   }
 
   async #find(

@@ -340,6 +340,11 @@ export class IndexTable implements TableLayout {
     return this.#database.all(sql, [position])
   }
 
+  /** Rows of these shards whose entities cannot be indexed. */
+  failedRows(shards: readonly number[], countMax: number): Promise<DirtyRow[]> {
+    return this.#database.all(`select id, wanted from ${this.table} where ${inShards(shards)} and dirty < 0 limit ${countMax}`)
+  }
+
   /** The next rows in path order. */
   rowsAfter(id: string, countMax: number): Promise<Pick<StoredRow, 'id' | 'wanted' | 'dirty'>[]> {
     const sql = `select id, wanted, dirty from ${this.table} where id > $1 order by id limit ${countMax}`

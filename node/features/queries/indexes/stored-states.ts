@@ -75,6 +75,11 @@ function readsClock(definition: ActorDefinition, state: unknown): boolean {
   return atAnotherTime(() => indexFieldsOf(definition, copyData(state))).hasReadClock
 }
 
+/** @throws what the replay throws */
+export async function storedState({ durability }: IndexStore, definition: ActorDefinition, id: string): Promise<unknown> {
+  return (await settledState(durability, definition, id, journalSource(durability.journal, id))).state
+}
+
 export function indexingProblem(id: string, error: unknown): string {
   return `"${id}" cannot be indexed: ${describeThrown(error).message}`.toWellFormed().replaceAll('\0', '')
 }

@@ -1,0 +1,34 @@
+// Refuses a read that shows every user the entities that an access rule gives only to some.
+import { Fault } from '../../runtime/faults/fault.ts'
+import type { Role } from '../commands/framework/signature.ts'
+import type { Rule } from './access-rules.ts'
+
+/** Whether a rule narrows the entities of a type for the callers of a read, and no other rule lets them query all. */
+export function isNarrowedFor(role: Role, type: string, rules: readonly Rule[]): boolean {
+  const own = rules.filter(({ glob }) => glob.startsWith(`${type}/`))
+  const narrows = ({ allows, query }: Rule): boolean => allows !== undefined || typeof query === 'function'
+  const implied = ['public', ...(role === 'public' ? [] : ['user', role])]
+  if (own.some((rule) => rule.query === true && !narrows(rule) && implied.includes(rule.role))) return false
+  return own.some((rule) => narrows(rule) && (role === 'public' || role === 'user' || rule.role === role))
+}
+
+export const readScopeHint =
+  'Limit its result with "caller". If each caller may see all that it returns, add isForEverybody: true.'
+
+/** What one run of a read has looked at. */
+export class ReadScope {
+  readonly types: Set<string> = new Set()
+  hasUsedCaller = false
+
+  /** Call before the result leaves. @throws {Fault} `read-unscoped` */
+  check({ name, role }: { readonly name: string; readonly role: Role }, rules: readonly Rule[]): void {
+    if (this.hasUsedCaller) return
+    const narrowed = this.types.values().find((type) => isNarrowedFor(role, type, rules))
+    if (narrowed !== undefined)
+      throw new Fault(
+        'read-unscoped',
+        `Cannot run "${name}": it reads "${narrowed}", whose access rule depends on the caller, and never looks at "caller"`,
+        { hint: readScopeHint },
+      )
+  }
+}
