@@ -31,6 +31,7 @@ const operations = [
 
 export const app: App = defineApp({
   name: 'academy',
+  sharesByName: true,
   summary: 'Teach programming with scripted avatars that travel between nodes.',
   requires: ['identity', 'ledger'],
   actors: [avatar],

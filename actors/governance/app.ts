@@ -15,6 +15,7 @@ import type { App } from 'troupe'
 
 export const app: App = defineApp({
   name: 'governance',
+  sharesByName: true,
   summary: 'Decide changes by signed votes, and control messages between nodes.',
   requires: ['identity', 'ledger'],
   singletons: { [registryPath]: registry },

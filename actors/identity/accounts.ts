@@ -1,14 +1,15 @@
 // Finds and writes accounts, and links what the OpenID provider says of a person to one.
 import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
-import { isBanned, oidcPrefix, quote, userKey } from './records.ts'
+import { isBanned, loginNameOf, oidcPrefix, quote, userKey } from './records.ts'
 import type { Person } from './external/claims.ts'
 import type { Change, Records, TokenRecord, UserRecord } from './records.ts'
 
-/** The account that has this name or linked subject. */
+/** The account that has this id, login name or linked subject. No name equals another account's id. */
 export function accountOf(records: Records, name: string): UserRecord | undefined {
   const stored = records.users.get(userKey(name))
-  if (stored !== undefined || !name.startsWith(oidcPrefix)) return stored
+  if (stored !== undefined) return stored
+  if (!name.startsWith(oidcPrefix)) return records.users.having(`login ${userKey(name)}`)[0]
   return records.users.having(name)[0] ?? impliedAccount(records, name)
 }
 
@@ -54,8 +55,10 @@ export function tokensOf({ tokens }: Records, user: UserRecord): TokenRecord[] {
 }
 
 /** What `caller.attributes` shows of an account. */
-export function attributesOf({ generation = 0, subjects, profile }: UserRecord): Record<string, unknown> {
-  return { generation, ...(subjects && { subjects }), ...profile }
+export function attributesOf(user: UserRecord): Record<string, unknown> {
+  const { generation = 0, subjects, profile } = user
+  const isLocal = !user.name.startsWith(oidcPrefix)
+  return { generation, ...(isLocal && { name: loginNameOf(user) }), ...(subjects && { subjects }), ...profile }
 }
 
 /** The changes that store an account. There are none if it is stored as it is. */

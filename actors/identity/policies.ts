@@ -5,6 +5,7 @@ import { accountOf } from './accounts.ts'
 import { checkName, oidcPrefix, quote, userKey } from './records.ts'
 import { checkRoles } from './roles.ts'
 import type * as CedarModule from '@cedar-policy/cedar-wasm/nodejs'
+import { withUserIds } from './user-names.ts'
 import type { AccessRequest, Caller, Node } from 'troupe'
 import type { Records } from './records.ts'
 import type { Replica } from './store/replica.ts'
@@ -70,10 +71,12 @@ export class Policies {
   }
 
   /** Cedar accepts any name, so a forbid with a wrong one would silently forbid nothing. */
-  #checkCanMatch(name: string, { type, id }: Entity, { users }: Records): void {
+  #checkCanMatch(name: string, { type, id }: Entity, records: Records): void {
+    const { users } = records
     if (!entityTypes.includes(type))
       throw invalid(name, `there is no type ${quote(type)}; use ${entityTypes.join(', ')}`)
-    const spelling = type === 'User' ? (users.get(userKey(id))?.name ?? id) : id
+    const user = type === 'User' ? accountOf(records, id) : undefined
+    const spelling = [user?.login, user?.name].find((one) => one !== undefined && userKey(one) === userKey(id)) ?? id
     if (spelling !== id) throw invalid(name, `write the user ${quote(id)} as ${quote(spelling)}`)
     if (type !== 'Role' || id === 'public') return
     checkRoles(
@@ -133,7 +136,7 @@ export class Policies {
     if (version === this.#compiled.version) return
     const policies = Array.from(
       records.policies,
-      ([name, source]) => [name, withAccountNames(records, source)] as const,
+      ([name, source]) => [name, withAccountNames(records, withUserIds(records, source))] as const,
     )
     const text = JSON.stringify(policies)
     if (text !== this.#compiled.text) {
@@ -170,7 +173,7 @@ function cedarRequest(caller: Caller, request: PolicyRequest, hasRole: boolean) 
     entities: [
       {
         uid: principal,
-        attrs: { name: caller.id, kind: caller.kind, ...cedarProfile(caller) },
+        attrs: { name: cedarName(caller), kind: caller.kind, ...cedarProfile(caller) },
         parents: caller.roles.map((id) => ({ type: 'Role', id })),
       },
       { uid: resource, attrs: { path, project }, parents: [] },
@@ -183,6 +186,11 @@ function withAccountNames(records: Records, text: string): string {
   return text.replaceAll(/"(oidc:[^"\\]*)"/g, (_, id: string) =>
     JSON.stringify(accountOf(records, id)?.name ?? id),
   )
+}
+
+/** The login name of a local account. The name that a provider gives is chosen by its user, so it does not count. */
+function cedarName({ id, attributes }: Caller): string {
+  return id.includes(':') ? id : wellFormed(attributes?.['name'] ?? id)
 }
 
 function cedarProfile({ attributes = {} }: Caller) {

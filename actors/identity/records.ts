@@ -5,7 +5,10 @@ import type { ClusterKey } from './cluster-key.ts'
 import type { StoredChange } from './store/page.ts'
 
 export interface UserRecord {
+  /** The account's id, which never changes. */
   readonly name: string
+  /** The login name of a local account, unless that is its id. */
+  readonly login?: string | undefined
   /** Absent in an account of the OpenID provider. */
   readonly passwordHash?: string
   readonly roles: readonly string[]
@@ -91,9 +94,15 @@ export interface TokenRecord {
   readonly createdBy?: string | undefined
 }
 
+export interface IssuerRecord {
+  /** Stands before each of its subjects, so that they differ from those of an earlier provider. */
+  readonly prefix: string
+  readonly acceptedAt: number
+}
+
 interface RecordTypes {
   users: UserRecord
-  /** The generation of the name's next user; `true` is 1. Only an administrator may reuse such a name. Service tokens count as `token:NAME`. */
+  /** By id, the generation of a restored account; `true` is 1. Only an administrator may restore one. Service tokens count as `token:NAME`. */
   removedUsers: number | true
   tokens: TokenRecord
   policies: string
@@ -101,6 +110,8 @@ interface RecordTypes {
   keys: KeyRecord
   /** The banned users of the OpenID provider who have no record in `users`, by caller ID. */
   oidcBans: Pick<UserRecord, 'name' | 'createdAt' | 'ban'>
+  /** The OpenID providers whose users may log in, by URL. */
+  issuers: IssuerRecord
 }
 
 export type Table = keyof RecordTypes
@@ -114,14 +125,28 @@ export type Change = { [T in Table]: readonly [table: T, name: string, value?: R
 
 export function emptyRecords(): Records {
   return {
-    users: new IndexedMap(({ subjects = [], ban }) => [...subjects.slice(1), ...(ban ? ['ban'] : [])]),
+    users: new IndexedMap(accountKeys),
     removedUsers: new Map(),
     tokens: new IndexedMap(tokenKeys),
     policies: new Map(),
     secrets: new Map(),
     keys: new Map(),
     oidcBans: new Map(),
+    issuers: new Map(),
   }
+}
+
+function accountKeys({ subjects = [], ban, login, membership }: UserRecord): string[] {
+  return [
+    ...subjects.slice(1),
+    ...(ban ? ['ban'] : []),
+    ...(login === undefined ? [] : [`login ${userKey(login)}`]),
+    ...(membership ? ['issuer', `issuer ${membership.issuer}`] : []),
+  ]
+}
+
+export function loginNameOf({ name, login }: Pick<UserRecord, 'name' | 'login'>): string {
+  return login ?? name
 }
 
 function tokenKeys({ user, name, session, membership }: TokenRecord): string[] {
@@ -156,8 +181,8 @@ export function isBanned({ ban }: Pick<UserRecord, 'ban'>, nowMs: number): boole
   return ban !== undefined && nowMs < (ban.until ?? Infinity)
 }
 
-export function bannedFault({ name, ban }: Pick<UserRecord, 'name' | 'ban'>): Fault {
-  return new Fault('user-banned', `${quote(name)} is banned: ${ban?.reason}`, {
+export function bannedFault({ ban, ...user }: Pick<UserRecord, 'name' | 'login' | 'ban'>): Fault {
+  return new Fault('user-banned', `${quote(loginNameOf(user))} is banned: ${ban?.reason}`, {
     hint: 'Contact an administrator.',
     details: { status: 403, ...ban },
   })

@@ -1,7 +1,7 @@
 // Enrols, checks and removes the TOTP second factor of local accounts.
 import { Fault } from 'troupe'
 import { findUser, tokensOf } from './accounts.ts'
-import { quote, userKey } from './records.ts'
+import { loginNameOf, quote, userKey } from './records.ts'
 import { revocations } from './tokens.ts'
 import { newRecoveryCodes, newTotp, spendCode } from './totp.ts'
 import type { Caller } from 'troupe'
@@ -21,7 +21,7 @@ export class SecondFactors {
 
   /** Logins need no code until `confirm`. */
   async enroll(name: string): Promise<{ secret: string; url: string }> {
-    const { record, secret, url } = newTotp(name)
+    const { record, secret, url } = newTotp(loginNameOf(findUser(await this.#replica.latest(), name)))
     await this.#replica.update((records) => {
       const user = findUser(records, name)
       if (!hasSecondFactor(user)) return [withTotp(user, record)]

@@ -1,34 +1,39 @@
 // User accounts: creation, login, roles and bans. The commands that call these methods do the authorization.
-import { Fault } from 'troupe'
+import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { accountChanges, accountOf, findUser, impliedAccounts, namesOf, tokensOf } from './accounts.ts'
 import { LoginThrottle, perMinute, sourceOf, takeAttempt } from './login-throttle.ts'
 import { hashPassword, verifyPassword } from './passwords.ts'
-import { bannedFault, isBanned, oidcPrefix, quote, userKey } from './records.ts'
+import { bannedFault, isBanned, loginNameOf, oidcPrefix, quote, userKey } from './records.ts'
 import { checkRoles } from './roles.ts'
 import { SecondFactors, hasSecondFactor } from './second-factors.ts'
 import { serviceGeneration, servicePrefix } from './service-tokens.ts'
 import { revocations } from './tokens.ts'
+import { checkPolicies, checkUserName, loadNameCheck, nameTaken, newOpaqueId, policiesById } from './user-names.ts'
 import type { AppContext, Caller, RateLimiter } from 'troupe'
-import type { Change, Records, UserRecord } from './records.ts'
+import type { Change, UserRecord } from './records.ts'
 import type { Replica } from './store/replica.ts'
 import type { IssuedToken, Tokens } from './tokens.ts'
+import type { IdKind } from './user-names.ts'
 
 /** Self-registrations per node and minute. */
 const registrationsMax = 300
 /** The longest reason for a ban, in characters. */
 const banReasonLengthMax = 500
 
-/** The IDs of built-in callers. */
-const reservedNames = new Set(['admin', 'system', 'anonymous'])
+type Context = AppContext<{ loginMs: number; ids: IdKind | undefined }>
 
-export type UserInfo = Pick<UserRecord, 'name' | 'roles' | 'createdAt' | 'ban' | 'subjects' | 'profile'> & {
+export type UserInfo = Pick<UserRecord, 'roles' | 'createdAt' | 'ban' | 'subjects' | 'profile'> & {
+  /** What `caller.id` has. It never changes. */
+  readonly id: string
+  /** The login name. For an account of the OpenID provider, it is the id. */
+  readonly name: string
   readonly hasTotp?: true
   /** For an account of the OpenID provider: those of `roles` that come from its groups. With none, it has no access. */
   readonly groupRoles?: readonly string[]
 }
 
 export interface UserFilter {
-  /** Part of a name, subject or email address, in any case. */
+  /** Part of a name, id, subject or email address, in any case. */
   readonly search?: string | undefined
   readonly isBanned?: true
   readonly limit?: number | undefined
@@ -38,18 +43,20 @@ export interface NewUser {
   readonly name: string
   readonly password: string
   readonly roles?: readonly string[] | undefined
+  /** Restores the account that had this id, with whatever apps have stored under it. Only for `createUser`. */
+  readonly id?: string | undefined
 }
 
 export class Users {
   /** @internal */
   readonly secondFactors: SecondFactors
-  readonly #app: AppContext<{ loginMs: number }>
+  readonly #app: Context
   readonly #replica: Replica
   readonly #tokens: Tokens
   readonly #logins: LoginThrottle
   readonly #registrations: RateLimiter
 
-  constructor(app: AppContext<{ loginMs: number }>, replica: Replica, tokens: Tokens) {
+  constructor(app: Context, replica: Replica, tokens: Tokens) {
     this.#app = app
     this.#logins = new LoginThrottle(app.clock)
     this.#registrations = perMinute(app.clock, registrationsMax)
@@ -75,13 +82,13 @@ export class Users {
       .map((user) => this.#info(user))
   }
 
-  /** Takes a name or a linked subject. Rejects with `user-unknown`. */
+  /** Takes an id, a login name or a linked subject, as the other methods do. Rejects with `user-unknown`. */
   async user(name: string): Promise<UserInfo> {
     return this.#info(findUser(await this.#replica.latest(), name))
   }
 
   /**
-   * `generation` counts the removed users of this name. An app that stores data by name keeps it with that data,
+   * `generation` counts the removals of the account with this id. An app that stores data by id keeps it with that data,
    * and discards the data when it has grown. Reads this node's copy, which `users` and `user` bring up to date.
    * For `token:NAME` it is the generation of the newest service token of that name.
    */
@@ -95,19 +102,50 @@ export class Users {
     const { removedUsers } = records
     const key = userKey(name)
     const user = accountOf(records, name)
-    if (user !== undefined) return { generation: user.generation ?? 0, isRemoved: false }
+    if (user !== undefined && (user.login === undefined || userKey(user.name) === key)) return { generation: user.generation ?? 0, isRemoved: false }
     return { generation: Number(removedUsers.get(key) ?? 0), isRemoved: removedUsers.has(key) }
   }
 
   /** Rejects with `user-exists`, `name-invalid`, `password-invalid` or `role-invalid`. */
   async createUser(user: NewUser): Promise<UserInfo> {
-    return this.#info(await this.#create(user, { mayReuseName: true }))
+    return this.#info(await this.#create(user))
+  }
+
+  /** Changes the login name of a local account. Its id and its logins stay. Rejects with `user-exists` or `name-invalid`. */
+  async rename(id: string, newName: string): Promise<UserInfo> {
+    const name = checkUserName(newName)
+    requireFormatLevel(this.#app.node, formatLevels.userIds, 'rename a user')
+    const checkFree = await loadNameCheck(await this.#idKind())
+    let renamed!: UserRecord
+    await this.#replica.update((records) => {
+      const user = findUser(records, id)
+      if (user.passwordHash === undefined)
+        throw new Fault('name-invalid', `${quote(user.name)} signs in through the OpenID provider`, {
+          hint: 'Change the name there.',
+        })
+      checkFree(records, name, user.name)
+      if (userKey(name) !== userKey(loginNameOf(user))) checkPolicies(records.policies, name, false)
+      renamed = { ...user, login: name === user.name ? undefined : name }
+      return [...accountChanges(records, renamed), ...policiesById(records, user)]
+    })
+    return this.#info(renamed)
+  }
+
+  /** What an audit event records for a name, from this node's copy. With opaque ids, no login name is recorded. @internal */
+  auditedId(name: string): string | undefined {
+    return accountOf(this.#replica.records, name)?.name ?? (this.#knownIdKind === 'names' ? name : undefined)
+  }
+
+  /** For `doctor`. @internal */
+  async addressesAsIds(): Promise<number> {
+    const { users } = await this.#replica.cached()
+    return users.values().reduce((count, { name }) => count + Number(name.includes('@')), 0)
   }
 
   /** Creates an account for an anonymous visitor and logs it in. Rate-limited. */
   async register(user: NewUser): Promise<IssuedToken> {
     takeAttempt(this.#registrations, '')
-    const created = await this.#create(user, { mayReuseName: false })
+    const created = await this.#create({ ...user, id: undefined })
     this.#app.audit({ action: 'register', caller: created.name, details: { roles: created.roles } })
     return this.#issueLogin(created)
   }
@@ -127,13 +165,13 @@ export class Users {
 
   /** Keeps the token that makes the request. */
   async changePassword(caller: Caller, current: string, password: string): Promise<void> {
-    await this.#checkPassword(caller.id, current, sourceOf(caller))
+    await this.#checkPassword(await this.#loginNameOf(caller), current, sourceOf(caller))
     await this.setPassword(caller.id, password, caller.attributes?.['tokenId'] as string | undefined)
   }
 
   /** Checks the password and second factor of a caller again, before a change to that factor. @internal */
   async reauthenticate(caller: Caller, password: string, code: string | undefined): Promise<void> {
-    await this.#checkPassword(caller.id, password, sourceOf(caller), (user) =>
+    await this.#checkPassword(await this.#loginNameOf(caller), password, sourceOf(caller), (user) =>
       this.secondFactors.check(user, code),
     )
   }
@@ -141,22 +179,24 @@ export class Users {
   /** Also revokes the user's logins and API tokens. */
   async setPassword(name: string, password: string, keptTokenId?: string): Promise<void> {
     const passwordHash = await hashPassword(password)
+    let loginName = name
     await this.#replica.update((records) => {
       const user = findUser(records, name)
+      loginName = loginNameOf(user)
       if (user.passwordHash === undefined) {
         throw new Fault('password-invalid', `${quote(user.name)} signs in through the OpenID provider`, {
           hint: 'Reset the password there.',
         })
       }
       return [
-        ['users', userKey(name), { ...user, passwordHash }],
+        ['users', userKey(user.name), { ...user, passwordHash }],
         ...revocations(
           records,
           tokensOf(records, user).filter(({ id }) => id !== keptTokenId),
         ),
       ]
     })
-    this.#logins.reset(userKey(name))
+    this.#logins.reset(userKey(loginName))
   }
 
   /** Replaces the granted roles. A function receives the current ones and is applied atomically. */
@@ -194,27 +234,47 @@ export class Users {
         ['oidcBans', user.name],
         ...namesOf(user).map((one): Change => ['removedUsers', userKey(one), (user.generation ?? 0) + 1]),
         ...revocations(records, tokensOf(records, user)),
+        ...policiesById(records, user),
       ]
     })
   }
 
-  async #create(request: NewUser, { mayReuseName }: { mayReuseName: boolean }): Promise<UserRecord> {
+  get #knownIdKind(): IdKind {
+    return this.#app.config.ids ?? this.#replica.ids ?? 'names'
+  }
+
+  async #idKind(): Promise<IdKind> {
+    await this.#replica.latest()
+    return this.#knownIdKind
+  }
+
+  async #loginNameOf({ id }: Caller): Promise<string> {
+    return loginNameOf(accountOf(await this.#replica.latest(), id) ?? { name: id })
+  }
+
+  async #create(request: NewUser): Promise<UserRecord> {
     const name = checkUserName(request.name)
     const roles = checkRoles(this.#app.node, request.roles ?? [])
+    const kind = await this.#idKind()
+    const restored = request.id === undefined ? undefined : checkUserName(request.id, { mayBeId: true })
+    const id = restored ?? (kind === 'opaque' ? newOpaqueId() : name)
+    if (id !== name) requireFormatLevel(this.#app.node, formatLevels.userIds, 'give a user an id of its own')
     const user = {
-      name,
+      name: id,
+      ...(id !== name && { login: name }),
       roles,
       createdAt: this.#app.clock.wall(),
       passwordHash: await hashPassword(request.password),
     }
-    const key = userKey(name)
-    await this.#replica.update(({ users, removedUsers, policies }) => {
-      if (users.has(key) || (removedUsers.has(key) && !mayReuseName)) {
-        throw new Fault('user-exists', `The name ${quote(name)} is taken`, { hint: 'Choose another name.' })
-      }
-      const generation = Number(removedUsers.get(key) ?? 0)
-      checkPolicies(policies, name, generation > 0)
-      return [['users', key, { ...user, generation }]]
+    const checkFree = await loadNameCheck(kind)
+    await this.#replica.update((records) => {
+      const generation = Number(records.removedUsers.get(userKey(id)) ?? 0)
+      if (accountOf(records, id) !== undefined) throw nameTaken(id)
+      if (generation > 0 && restored === undefined)
+        throw nameTaken(name, 'Choose another name. An administrator can restore the removed account with --id.')
+      checkFree(records, name, id)
+      checkPolicies(records.policies, name, generation > 0 && id === name)
+      return [['users', userKey(id), { ...user, generation }]]
     })
     return user
   }
@@ -227,7 +287,8 @@ export class Users {
   ): Promise<UserRecord> {
     const key = userKey(name.slice(0, 200))
     const succeeded = this.#logins.take(key, source)
-    const user = (await this.#replica.latest()).users.get(key)
+    const found = accountOf(await this.#replica.latest(), name.slice(0, 200))
+    const user = found && userKey(loginNameOf(found)) === key ? found : undefined
     const isCorrect = await verifyPassword(password, user?.passwordHash)
     // An unknown name is not audited: it may be a password typed in the wrong field.
     if (user === undefined) throw wrongCredentials()
@@ -271,7 +332,8 @@ export class Users {
   #info(user: UserRecord): UserInfo {
     const { name, createdAt, ban, profile, membership } = user
     return {
-      name,
+      id: name,
+      name: loginNameOf(user),
       roles: [...(this.#tokens.rolesOf(user) ?? user.roles)],
       createdAt,
       ...(isBanned(user, this.#app.clock.wall()) && { ban }),
@@ -285,44 +347,9 @@ export class Users {
   }
 }
 
-function checkUserName(given: string): string {
-  const name = given.trim().normalize('NFKC')
-  if (reservedNames.has(userKey(name))) {
-    throw new Fault('name-invalid', `The user name ${quote(name)} is reserved`, {
-      hint: 'Choose a personal name.',
-    })
-  }
-  if (
-    /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@+-]{0,63}$/u.test(name) &&
-    !/\p{Default_Ignorable_Code_Point}/u.test(name)
-  )
-    return name
-  throw new Fault('name-invalid', `Cannot use ${quote(given)} as a user name`, {
-    hint: 'Use up to 64 letters, digits or . _ @ + -, starting with a letter or digit.',
-  })
-}
-
-/** A new user must not inherit the policies of a removed one, or escape one that spells the name differently. */
-function checkPolicies(policies: Records['policies'], name: string, isReused: boolean): void {
-  for (const [policy, text] of policies) {
-    const other = Array.from(text.matchAll(/\bUser::"([^"]*)"/g), ([, id = '']) => id).find(
-      (id) => id !== name && userKey(id) === userKey(name),
-    )
-    const isInherited = isReused && text.includes(quote(name))
-    if (other === undefined && !isInherited) continue
-    const problem =
-      other === undefined
-        ? `names the removed user ${quote(name)}`
-        : `spells ${quote(name)} as ${quote(other)}`
-    throw new Fault('name-invalid', `The policy ${quote(policy)} ${problem}`, {
-      hint: 'Change or remove that policy first, or choose another name.',
-    })
-  }
-}
-
 function searchText(user: UserRecord): string {
   const { name, email, userName } = user.profile ?? {}
-  return [...namesOf(user), name, email, userName].join('\n').toLowerCase()
+  return [...namesOf(user), user.login, name, email, userName].join('\n').toLowerCase()
 }
 
 function wrongCredentials(): Fault {

@@ -4,3 +4,4 @@ config:
   identity:
     # Anyone who reaches the page can create an account.
     registration: user
+    ids: names # owners invite members by name

@@ -105,6 +105,8 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly roles?: Readonly<Record<string, RoleSpec>>
   /** Denies messages from untrusted nodes until the app sets or deletes the message filter of its own name. */
   readonly filtersMessages?: boolean
+  /** Its users know each other by their ids, so a new service keeps login names as ids. @internal */
+  readonly sharesByName?: boolean
   /** Runs on the main thread once the app's actors have started. */
   start?(app: AppContext<C>): S | Promise<S>
   /** Folders of changing files, which backups include as a crash would leave them. @internal */
@@ -176,6 +178,7 @@ const specKeys: readonly string[] = [
   'config',
   'roles',
   'filtersMessages',
+  'sharesByName',
   'start',
   'folders',
   'checkState',

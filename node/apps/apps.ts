@@ -263,7 +263,7 @@ export class Apps {
       )
       const dataDir = join(this.#dataRoot(), app.name)
       mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-      this.#settings[app.name] = { config, dataDir, nodeName, ...this.#sharedSettings }
+      this.#settings[app.name] = { config, dataDir, nodeName, ...this.#sharedSettings, ...(app.name === 'identity' && { isFreeOfNames: await this.#isFreeOfNames() }) }
     }
     if (coordinator === undefined || added.length === 0) return
     // A call fails only if its thread is lost, and the replacement gets the settings when it starts.
@@ -271,6 +271,12 @@ export class Apps {
     await Promise.allSettled(
       workers.map(({ id }) => coordinator.call(id, 'app-settings', { ...this.#settings })),
     )
+  }
+
+  async #isFreeOfNames(): Promise<boolean> {
+    const { definitions, runtime } = this.#node
+    if (loadedApps(definitions).some(({ spec }) => spec.sharesByName === true)) return false
+    return (await runtime.host.durability?.journal.heads(undefined, 1))?.length === 0
   }
 
   #dataRoot(): string {

@@ -125,6 +125,18 @@ export class CommandRunner {
     return records()
   }
 
+  #userIds(
+    { risk, parameters }: BoundCommand,
+    input: Record<string, unknown>,
+    known: Record<string, string | undefined> = {},
+  ): Record<string, string | undefined> {
+    const names = risk === 'high' ? Object.keys(parameters).filter((name) => parameters[name]?.namesUser) : []
+    const { provider } = this.#access
+    const idOf = (name: unknown): string | undefined =>
+      typeof name === 'string' && provider?.auditedId !== undefined ? provider.auditedId(name) : (name as string)
+    return Object.fromEntries(names.map((name) => [name, known[name] ?? idOf(input[name])]))
+  }
+
   async #prepare(
     command: BoundCommand,
     given: object,
@@ -153,7 +165,9 @@ export class CommandRunner {
       key === undefined ? undefined : digestOf(JSON.stringify([caller.id, command.name, key]))
     const attempt = command.risk === 'high' ? this.#access.newAttempt() : undefined
     const run = (): unknown => command.run(input, { caller, signal, progress, idempotencyKey })
-    const audited = () => ({ input: auditedInput(command, input), ...(attempt !== undefined && { attempt }) })
+    // A removed user has an id only before the command, and a new one only afterwards.
+    const ids = this.#userIds(command, input)
+    const audited = () => ({ input: auditedInput(command, { ...input, ...this.#userIds(command, input, ids) }), ...(attempt !== undefined && { attempt }) })
     return {
       run:
         attempt === undefined ? run : () => this.#access.recordIntent(request, caller, audited()).then(run),

@@ -63,7 +63,7 @@ export const registerCommand: AppCommand = defineCommand({
     const role = registration === 'closed' ? 'player' : registration
     const { token } = await identity(node).register({ name, password, roles: [role] })
     if (hasCode) {
-      const user = { id: (await identity(node).user(name)).name, isAdmin: false }
+      const user = { id: (await identity(node).user(name)).id, isAdmin: false }
       await app.state.request('academy class join', user, { code })
     }
     return { token }

@@ -137,7 +137,7 @@ export const moderationOperations: readonly Operation[] = [
     parameters: { name: userName, reason: reasonText, for: param.option(duration) },
     async run(input, context) {
       const reason = checkText(input.reason)
-      const { name } = await identity(context.coordinator.node).ban(input.name, reason, input.for)
+      const { id: name } = await identity(context.coordinator.node).ban(input.name, reason, input.for)
       await context.coordinator.users.refresh()
       return recordModeration(context, 'ban', name, { reason, durationMs: input.for ?? null })
     },
@@ -149,7 +149,7 @@ export const moderationOperations: readonly Operation[] = [
     route: 'DELETE /users/:name/ban',
     parameters: { name: userName },
     async run(input, context) {
-      const { name } = await identity(context.coordinator.node).unban(input.name)
+      const { id: name } = await identity(context.coordinator.node).unban(input.name)
       await context.coordinator.users.refresh()
       return recordModeration(context, 'unban', name)
     },

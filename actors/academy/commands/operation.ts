@@ -81,7 +81,7 @@ export function operation<P extends ParameterTable, R>({
       async findUser(name) {
         if (name === user.id) return name
         await users.refresh()
-        const exact = world.users.get(name)?.id ?? (await identity(node).user(name)).name
+        const exact = world.users.get(name)?.id ?? (await identity(node).user(name)).id
         checks.push(await users.enrol(exact))
         return exact
       },

@@ -13,7 +13,7 @@ export async function ownPupil(
   { coordinator, world, user }: OperationContext,
 ): Promise<string> {
   await coordinator.users.refresh()
-  const { name, roles } = await identity(coordinator.node).user(given)
+  const { id: name, roles } = await identity(coordinator.node).user(given)
   const joined = classOf(world, name)
   if (joined === undefined || (joined.teacher !== user.id && !user.isAdmin))
     fail('owner-denied', `${name} is not in a class of yours`, 'Ask their teacher or an administrator.')

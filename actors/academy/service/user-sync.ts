@@ -30,7 +30,7 @@ export class UserSync {
   /** Applies all bans and removals so far, including those from while no coordinator ran. */
   async refresh(): Promise<void> {
     const users = await this.#identity.users({ isBanned: true })
-    this.#banned = new Set(users.flatMap(({ name, subjects }) => subjects ?? name))
+    this.#banned = new Set(users.flatMap(({ id, subjects }) => subjects ?? id))
     const outdated = this.#world.users.all().filter(({ id }) => !this.#isCurrent(id))
     await Promise.all(outdated.map(({ id }) => this.#world.database.transact(() => this.#update(id))))
   }

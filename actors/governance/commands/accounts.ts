@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { identity } from 'troupe/identity'
 import { governance } from '../governance.ts'
-import { subjectsOf, voterNameIn } from '../voting/names.ts'
+import { isSameAccount, subjectsOf, voterNameIn } from '../voting/names.ts'
 import { voterName } from './shared.ts'
 import type { Caller, Node } from 'troupe'
 import type { Proposal } from '../voting/types.ts'
@@ -13,6 +13,12 @@ export async function generationOf(node: Node, name: string): Promise<number | u
   await identity(node).users({ isBanned: true })
   const { generation } = identity(node).nameStatus(name)
   return generation === 0 ? undefined : generation
+}
+
+/** A voter is known by the account's id. A name that no account has yet stays as it is. */
+export async function voterIdOf(node: Node, name: string): Promise<string> {
+  const [user] = (await identity(node).users({ search: name })).filter((one) => isSameAccount(one.name, name))
+  return user === undefined || user.id === user.name ? name : user.id
 }
 
 /** The caller's name in the electorate. @throws {Fault} `ballot-ineligible` if that voter is another account of this name */

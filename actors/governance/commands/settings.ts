@@ -8,7 +8,7 @@ import { compileMessagePolicy, parseMessagePolicy, registryPath } from '../messa
 import { registry } from '../registry.ts'
 import { asJson } from '../requests.ts'
 import { runContract } from '../voting/scripts.ts'
-import { generationOf } from './accounts.ts'
+import { generationOf, voterIdOf } from './accounts.ts'
 import { renderProposal, voterName } from './shared.ts'
 import type { AppCommand, AppCommandContext, AppContext } from 'troupe'
 import type { Change } from '../changes.ts'
@@ -49,8 +49,9 @@ export const settingsCommands: readonly AppCommand[] = [
       propose: proposeFlag,
     },
     async run({ name, key, policy, propose }, context: Context) {
-      const generation = await generationOf(context.node, name)
-      const data = { name, generation, publicKey: key?.text(), policy: policy?.text() }
+      const id = policy === undefined ? await voterIdOf(context.node, name) : name
+      const generation = await generationOf(context.node, id)
+      const data = { name: id, generation, publicKey: key?.text(), policy: policy?.text() }
       return change(context, propose, { kind: 'voter.add', title: `Add the voter ${name}`, data })
     },
   }),

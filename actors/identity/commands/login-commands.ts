@@ -11,28 +11,31 @@ import {
   secretInput,
   userName,
 } from './parts.ts'
+import { accountOf } from '../accounts.ts'
 import { oidcLoginPath } from '../external/oidc-routes.ts'
 import { sourceOf } from '../login-throttle.ts'
 import { identity, services } from '../services.ts'
-import type { AppCommand, AppCommandContext } from 'troupe'
+import type { AppCommand, AppCommandContext, Node } from 'troupe'
 import type { IssuedToken, TokenInfo } from '../tokens.ts'
 
 export type TokenRow = ReturnType<typeof row>
 
-function row({ id, kind, name, user, roles, expiresAt, createdBy }: TokenInfo) {
+function row(node: Node, { id, kind, name, user, roles, expiresAt, createdBy }: TokenInfo) {
+  const nameOf = (userId: string): string => accountOf(services(node).replica.records, userId)?.login ?? userId
   return {
     id,
     kind,
     name,
-    user: user ?? null,
+    user: user === undefined ? null : nameOf(user),
+    userId: user ?? null,
     roles: roles ?? null,
     expiresAt: isoTime(expiresAt),
-    ...(createdBy !== undefined && { createdBy }),
+    ...(createdBy !== undefined && { createdBy: nameOf(createdBy) }),
   }
 }
 
-function withToken(issued: IssuedToken) {
-  return { ...row(issued), token: issued.token }
+function withToken(node: Node, issued: IssuedToken) {
+  return { ...row(node, issued), token: issued.token }
 }
 
 /** Prints the token alone, for use in a shell variable. */
@@ -51,6 +54,7 @@ export const loginCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/login' },
     run: async ({ name, password, file, code }, { node, caller }) =>
       withToken(
+        node,
         await identity(node).login(name, secretInput('password', password, file), sourceOf(caller), code),
       ),
     render,
@@ -77,6 +81,7 @@ export const loginCommands: readonly AppCommand[] = [
         })
       }
       return withToken(
+        app.node,
         await identity(app.node).register({ name, password: secretInput('password', password, file), roles }),
       )
     },
@@ -102,7 +107,7 @@ export const loginCommands: readonly AppCommand[] = [
     http: { method: 'PUT', path: '/password' },
     async run({ current, password, file }, { node, caller }) {
       await identity(node).changePassword(caller, current, secretInput('password', password, file))
-      return { changed: caller.id }
+      return { changed: caller.attributes?.['name'] ?? caller.id }
     },
   }),
   defineCommand({
@@ -118,7 +123,7 @@ export const loginCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/tokens', status: 201 },
     async run({ name, role, expires, service }, { node, caller }) {
       const request = { name, roles: roleList(role), lifetimeMs: expires, isService: service }
-      return withToken(await services(node).tokens.create(caller, request))
+      return withToken(node, await services(node).tokens.create(caller, request))
     },
     render,
   }),
@@ -127,7 +132,7 @@ export const loginCommands: readonly AppCommand[] = [
     summary: "List your logins and API tokens, or everyone's for an administrator.",
     role: 'user',
     http: { method: 'GET', path: '/tokens' },
-    run: async (_, { node, caller }) => (await services(node).tokens.list(caller)).map(row),
+    run: async (_, { node, caller }) => (await services(node).tokens.list(caller)).map((one) => row(node, one)),
   }),
   defineCommand({
     name: 'token revoke',

@@ -4,7 +4,7 @@ import type { FileContent } from 'troupe'
 
 export const dayMs: number = 86_400_000
 export const lifetimeBounds = { min: 1_000, max: 3_650 * dayMs }
-export const userName = param.text('user name')
+export const userName: ReturnType<typeof param.text> = { ...param.text('user name'), namesUser: true }
 export const roleOption = param.repeated(param.text('a role, or ROLE@PROJECT'))
 export const fileOption = param.option({
   ...param.content('read the secret from a file, or - for stdin'),

@@ -54,7 +54,7 @@ export const policyCommands: readonly AppCommand[] = [
     },
     async run({ user, action, resource, message }, { node }) {
       const { users, policies } = services(node)
-      const { name, roles, ban, profile, groupRoles } = await users.user(user)
+      const { id, name, roles, ban, profile, groupRoles } = await users.user(user)
       const { role } = await node.apps.describe(action)
       if (role === 'public') return { isAllowed: true, reasons: ['public'], errors: [] }
       if (ban !== undefined) return { isAllowed: false, reasons: ['banned'], errors: [] }
@@ -62,7 +62,7 @@ export const policyCommands: readonly AppCommand[] = [
       return decide(
         node,
         policies,
-        { id: name, kind: 'user', roles, attributes: { ...profile } },
+        { id, kind: 'user', roles, attributes: profile === undefined ? { name } : { ...profile } },
         { action, role, resource, input: { message } },
       )
     },

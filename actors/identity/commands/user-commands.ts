@@ -17,10 +17,11 @@ import type { UserInfo } from '../users.ts'
 
 export type UserRow = ReturnType<typeof row>
 
-function row({ name, roles, createdAt, ban, hasTotp, subjects, profile, groupRoles }: UserInfo) {
+function row({ id, name, roles, createdAt, ban, hasTotp, subjects, profile, groupRoles }: UserInfo) {
   const bannedUntil = ban?.until === undefined ? null : isoTime(ban.until)
   return {
     name,
+    id,
     roles,
     createdAt: isoTime(createdAt),
     ban: ban?.reason ?? null,
@@ -38,7 +39,7 @@ function validTokens(node: Node, key: string): TokenInfo[] {
 /** Someone who leaves may have a copy of the service tokens that they created. */
 function keptServiceTokens(
   node: Node,
-  { name, subjects = [name] }: UserInfo,
+  { id: userId, subjects = [userId] }: UserInfo,
 ): { serviceTokensStillValid?: string[] } {
   const ids = validTokens(node, 'service').flatMap(({ id, createdBy = '' }) =>
     subjects.includes(createdBy) ? [id] : [],
@@ -55,7 +56,7 @@ export const userCommands: readonly AppCommand[] = [
     role: 'admin',
     http: { method: 'GET', path: '/users' },
     parameters: {
-      search: param.option(param.text('part of a name, subject or email address')),
+      search: param.option(param.text('part of a name, id, subject or email address')),
       limit: param.option(param.count('the most users to list; all by default', { min: 1, max: 1_000_000 })),
     },
     run: async (filter, { node }) => (await identity(node).users(filter)).map(row),
@@ -64,12 +65,25 @@ export const userCommands: readonly AppCommand[] = [
     name: 'user create',
     summary: 'Create a user.',
     role: 'admin',
-    parameters: { name: userName, ...passwordOptions, role: roleOption },
+    parameters: {
+      name: userName,
+      ...passwordOptions,
+      role: roleOption,
+      id: param.option(param.text('restore the account that had this id, with what apps have stored under it')),
+    },
     http: { method: 'POST', path: '/users', status: 201 },
-    async run({ name, password, file, role }, { node }) {
-      const user = { name, password: secretInput('password', password, file), roles: roleList(role) }
+    async run({ name, password, file, role, id }, { node }) {
+      const user = { name, id, password: secretInput('password', password, file), roles: roleList(role) }
       return row(await identity(node).createUser(user))
     },
+  }),
+  defineCommand({
+    name: 'user rename',
+    summary: "Change a user's login name. The id stays.",
+    role: 'admin',
+    parameters: { name: userName, to: { ...userName, summary: 'the new name' } },
+    http: { method: 'PUT', path: '/users/:name/name' },
+    run: async ({ name, to }, { node }) => row(await identity(node).rename(name, to)),
   }),
   defineCommand({
     name: 'user remove',
@@ -148,6 +162,19 @@ export const userCommands: readonly AppCommand[] = [
     parameters: { name: userName },
     http: { method: 'DELETE', path: '/users/:name/ban' },
     run: async ({ name }, { node }) => row(await identity(node).unban(name)),
+  }),
+  defineCommand({
+    name: 'oidc accept',
+    summary: 'Admit the users of a changed identity.oidcIssuer.',
+    role: 'admin',
+    parameters: {
+      provider: param.choice(
+        'same: equal subjects keep their accounts; other: everybody gets a new account',
+        ['same', 'other'],
+      ),
+    },
+    http: { method: 'PUT', path: '/oidc/issuer' },
+    run: ({ provider }, { node }) => services(node).signOn.acceptIssuer(provider),
   }),
   defineCommand({
     name: 'role list',

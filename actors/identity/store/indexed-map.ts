@@ -14,6 +14,10 @@ export class IndexedMap<V> extends Map<string, V> {
     return [...(this.#index.get(key) ?? [])]
   }
 
+  hasAny(key: string): boolean {
+    return this.#index.has(key)
+  }
+
   override set(name: string, value: V): this {
     this.#unindex(name)
     for (const key of this.#keysOf(value))

@@ -32,6 +32,7 @@ export class Replica {
   readonly clock: AppClock
   readonly records: Records = emptyRecords()
   version = 0
+  ids: StoreUpdate['ids'] = undefined
   readonly #app: AppContext<KeyConfig>
   readonly #store: RefOf<typeof store>
   readonly #byId = new Map<string, Entry>()
@@ -114,6 +115,7 @@ export class Replica {
     for (;;) {
       const update = await this.#store.ask('since', this.version, options)
       this.#wantedKeyId = update.keyId
+      this.ids = update.ids
       if (this.#key?.id !== update.keyId) {
         this.#key = await this.#obtainKey(update.keyId)
         loaded.clear()

@@ -1,13 +1,14 @@
 // The durable actor that orders changes to identity records. It holds the newest, and moves the others to pages.
 // Operators can read any actor's state, so records are encrypted.
 import { randomBytes } from 'node:crypto'
-import { Fault, appSettings, defineActor } from 'troupe'
+import { Fault, appSettings, defineActor, formatLevels } from 'troupe'
 import { keyChain, localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
 import { applyChanges, checkRoom, page, pageOf, sizeOf } from './page.ts'
 import { reencrypt } from './reencrypt.ts'
 import type { RefOf, Self } from 'troupe'
 import type { KeyConfig } from '../cluster-key.ts'
 import type { PageContents, RecordSet, StoredChange } from './page.ts'
+import type { IdKind } from '../user-names.ts'
 
 /** Above this size, records move to pages. */
 const ownBytesKept = 1024 * 1024
@@ -27,6 +28,8 @@ export interface Write {
 
 export interface StoreUpdate extends Omit<Write, 'id'> {
   readonly keyId: string
+  /** Absent for data from before format level 11, whose ids are names. */
+  readonly ids?: IdKind | undefined
   /** The changes are all records that are not in pages, rather than a difference. */
   readonly isComplete: boolean
   /** With `isComplete`: the version of each page in use. The changes override the pages. */
@@ -34,6 +37,8 @@ export interface StoreUpdate extends Omit<Write, 'id'> {
 }
 
 interface State extends RecordSet {
+  /** It is no record, so that it outlasts a discarded key. */
+  ids?: IdKind
   keyId: string
   version: number
   /** Lets replicas catch up, and recognizes a retried write by its ID, which is stored as `mac`. */
@@ -56,7 +61,9 @@ type Host = Pick<Self<State>, 'state' | 'path' | 'children' | 'spawn' | 'heartbe
 export const store = defineActor('identity-store', {
   state: (): State => ({ keyId: '', version: 0, bytes: 0, records: new Map(), recent: [] }),
   events: {
-    created: ({ version }, keyId: string): State => ({
+    idsChosen: (state, ids: IdKind) => void (state.ids = ids),
+    created: ({ version, ids }, keyId: string): State => ({
+      ...(ids && { ids }),
       keyId,
       version: version + 1,
       bytes: 0,
@@ -89,8 +96,12 @@ export const store = defineActor('identity-store', {
   snapshots: { deletesEvents: true },
   internal: ['write', 'page', 'rekey'],
   async started(self) {
-    const settings = appSettings<KeyConfig>(self, 'identity')
+    const settings = appSettings<KeyConfig & { ids: IdKind | undefined }>(self, 'identity')
     const { keyId } = self.state
+    const isFresh = keyId === '' && settings.isFreeOfNames === true
+    const ids = settings.config.ids ?? self.state.ids ?? (isFresh ? 'opaque' : undefined)
+    if (ids !== undefined && ids !== self.state.ids && self.node.formatLevel >= formatLevels.userIds)
+      await self.persist('idsChosen', ids)
     if (keyId !== '' && keyId !== settings.config.discard) return
     if (readKeyText(settings) === undefined) writeKeyText(settings, randomBytes(32).toString('base64url'))
     const { id } = localKey(settings)
@@ -98,12 +109,12 @@ export const store = defineActor('identity-store', {
   },
   on: {
     async since(self, known: number): Promise<StoreUpdate> {
-      const { keyId, version, recent, pages } = self.state
+      const { keyId, ids, version, recent, pages } = self.state
       const behind = typeof known === 'number' ? version - known : Infinity
       if (!(behind >= 0 && behind <= recent.length))
-        return { keyId, version, changes: ownChanges(self.state), isComplete: true, pages: new Map(pages) }
-      const changed = new Set(recent.slice(recent.length - behind).flatMap(({ ids }) => ids))
-      return { keyId, version, changes: await read(self, [...changed]), isComplete: false }
+        return { keyId, ids, version, changes: ownChanges(self.state), isComplete: true, pages: new Map(pages) }
+      const changed = new Set(recent.slice(recent.length - behind).flatMap((write) => write.ids))
+      return { keyId, ids, version, changes: await read(self, [...changed]), isComplete: false }
     },
 
     get: async (self, id: string): Promise<string | undefined> =>

@@ -11,7 +11,7 @@ export default function AccountPage(): ReactNode {
     <Page
       title={t('Account')}
       description={t('Signed in as {name}. Roles: {roles}.', {
-        name: caller.id,
+        name: isLocal ? String(caller.attributes?.['name']) : caller.id,
         roles: caller.roles.join(', ') || t('none'),
       })}
     >

@@ -28,6 +28,7 @@ const columns: Column<UserRow>[] = [
     sortBy: ({ name }) => name,
     cell: ({ name }) => <UserLink name={name} />,
   },
+  { title: 'ID', cell: ({ id, name }) => (id === name ? '' : id) },
   {
     title: 'Person',
     cell: ({ profile }) => [profile?.name, profile?.email ?? profile?.userName].filter(Boolean).join(', '),

@@ -27,6 +27,10 @@ export interface AuthProvider {
   authenticate(token: string): Caller | undefined | Promise<Caller | undefined>
   /** Makes the final decision. Not called for public requests, or for anonymous and system callers. */
   authorize?(caller: Caller, request: AccessRequest, hasRole: boolean): boolean | Promise<boolean>
+  /** What audit events record in place of a parameter that names a user. @internal */
+  auditedId?(name: string): string | undefined
+  /** For `doctor`. @internal */
+  warnings?(): Promise<readonly { readonly message: string; readonly hint: string }[]>
   /** The long-lived token that expires next and has no successor, for `doctor` and the metrics. */
   nextTokenExpiry?(): Promise<{ readonly name: string; readonly expiresAt: number } | undefined>
 }

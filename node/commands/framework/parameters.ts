@@ -43,6 +43,8 @@ export interface AnyParameter {
   readonly schema?: StandardSchemaV1
   /** Keeps the value out of audit events. */
   readonly isSecret?: boolean
+  /** It is a login name, for which audit events record the user's id. @internal */
+  readonly namesUser?: boolean
   /** Accepted, but left out of help. @internal */
   readonly isHidden?: boolean
   /** Accepts the empty text. */

@@ -11,6 +11,8 @@ export interface AppSettings<C = unknown> {
   readonly nodeName: string
   /** With a PostgreSQL store, a secret that all nodes share and that outlives their disks. Derive keys from it. */
   readonly clusterKey?: string
+  /** The node has started without any data, and no loaded app shares by login name. @internal */
+  readonly isFreeOfNames?: boolean
 }
 
 /** By app name. */

@@ -64,10 +64,18 @@ export function expiryFindings(expiries: readonly Expiry[]): Finding[] {
 /** Without the identity key, only the administrator's token works, so `doctor`'s own request would not show it. */
 export async function tokenStoreFindings(node: Node): Promise<Finding[]> {
   const error = await tokenExpiry(node).catch((thrown: unknown) => thrown)
-  if (!Fault.is(error) || !['key-unavailable', 'key-invalid'].includes(error.code)) return []
+  if (!Fault.is(error)) return await accountWarnings(node)
+  if (!['key-unavailable', 'key-invalid'].includes(error.code)) return []
   // A node that has just joined a cluster is still fetching the key.
   const level = node.cluster === undefined ? 'problem' : 'warning'
   return [{ check: 'identity', level, message: error.message, hint: error.hint }]
+}
+
+async function accountWarnings({ apps, runtime }: Node): Promise<Finding[]> {
+  const asked = apps.access.provider?.warnings?.().catch(() => [])
+  const warnings = asked && (await within(runtime.host.clock, { ms: 500 }, asked))
+  if (warnings === undefined || warnings === expired) return []
+  return warnings.map(({ message, hint }) => ({ check: 'identity', level: 'warning', message, hint }))
 }
 
 export function expiryMetric(expiries: readonly Expiry[]): AppMetric {

@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 120_000 })
 const ada = { name: 'ada', password }
 
 async function createAda(academy: Academy) {
-  await academy.call('user create', { ...ada, role: ['developer'] })
+  await academy.call('user create', { ...ada, id: 'ada', role: ['developer'] })
   const { token } = await academy.call('login', ada)
   const caller = (await academy.node.apps.access.provider!.authenticate(token))!
   // The caller is authenticated once, like a request that is still in flight.
@@ -86,7 +86,7 @@ test('applies a removal from while the academy was not loaded, even if the name 
   {
     await using service = await serveInProcess({ data, log: false })
     await service.call('user remove', { name: 'ada' })
-    await service.call('user create', ada)
+    await service.call('user create', { ...ada, id: 'ada' })
   }
   await using academy = await startAcademy({}, { data })
   expect(await academy.call('avatar list', { all: true })).toEqual([])

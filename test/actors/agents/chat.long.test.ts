@@ -51,7 +51,7 @@ test.skipIf(!hasChromium)(
       config: { type: 'anthropic', url: provider.url, models: ['chat'] },
     })
     const password = crypto.randomUUID()
-    await owner.call('user create', { name: 'ada', role: ['user'], password })
+    await owner.call('user create', { name: 'ada', id: 'ada', role: ['user'], password })
     await using browser = await launchChromium()
     const page = await browser.newPage()
     const shows = async (text) => {

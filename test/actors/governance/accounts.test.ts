@@ -26,7 +26,7 @@ test('gives a new user of the same name nothing until they are made a voter', as
   const admin = (name: string, input: object) => node.apps.call<any>(name, input)
   const account = { name: 'ada', password: 'correct horse' }
   const create = async () => {
-    await admin('user create', { ...account, role: ['voter'] })
+    await admin('user create', { ...account, id: 'ada', role: ['voter'] })
     const caller = await node.apps.access.provider!.authenticate((await admin('login', account)).token)
     return (name: string, input: object) => node.apps.call<any>(name, input, { caller })
   }

@@ -88,7 +88,7 @@ test('takes a recovery code once, throttles wrong codes, and lets an administrat
   await service.call('totp enroll', { password: account.password }, own)
   expect(await codeOf(service.call('totp confirm', { code: 'abcdef' }, own))).toBe('credentials-invalid')
   const { replica } = service.node.apps.stateOf<any>('identity')
-  const key = Buffer.from(replica.records.users.get('ada').totp.secret, 'hex')
+  const key = Buffer.from(replica.records.users.having('login ada')[0].totp.secret, 'hex')
   const { recoveryCodes } = await service.call(
     'totp confirm',
     { code: hotp(key, Math.floor(Date.now() / 30_000)) },

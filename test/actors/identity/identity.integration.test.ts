@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { defineActor, defineApp, defineCommand, param, startNode } from 'troupe'
+import { defineActor, defineApp, defineCommand, defineEntity, param, startNode } from 'troupe'
 import { app, authorizeProject, clusterKey, identity, vault } from 'troupe/identity'
 import { expect, onTestFinished, test, vi } from 'vitest'
 
@@ -92,7 +92,7 @@ test('validates registrations and throttles wrong passwords', async () => {
   expect(await codeOf((await start()).as('')('register', { name: 'a', password }))).toBe(
     'registration-denied',
   )
-  const { as, admin } = await start({ registration: ['reader'] })
+  const { as, admin } = await start({ registration: ['reader'], ids: 'names' })
   const register = (name) => codeOf(as('')('register', { name, password }))
   expect(await Promise.all(['Zoë', 'ZOE\u0308', 'constructor'].map(register))).toEqual([
     'ok',
@@ -111,13 +111,14 @@ test('validates registrations and throttles wrong passwords', async () => {
   expect((await Promise.all(guesses)).slice(9)).toEqual(['credentials-invalid', 'login-limited'])
 })
 
-test('reuses a removed name only once no policy mentions it, and counts its users', async () => {
-  const { node, admin } = await start()
-  const create = () => codeOf(admin('user create', { name: 'ada', password }))
+test('restores a removed id only on request and once no policy mentions it, and counts its users', async () => {
+  const { node, admin } = await start({ ids: 'names' })
+  const create = () => codeOf(admin('user create', { name: 'ada', id: 'ada', password }))
   await create()
   await admin('policy set', { name: 'hers', policy: 'permit (principal == User::"ada", action, resource);' })
   await admin('user remove', { name: 'ADA' })
   expect(identity(node).nameStatus('Ada')).toEqual({ generation: 1, isRemoved: true })
+  expect(await codeOf(admin('user create', { name: 'ada', password }))).toBe('user-exists')
   expect(await create()).toBe('name-invalid')
   await admin('policy remove', { name: 'hers' })
   expect(await create()).toBe('ok')
@@ -213,4 +214,60 @@ test('keeps secrets out of files and audit events, and recovers them with the ke
   expect(await codeOf(reader.ask('get', 'other'))).toBe('secret-missing')
   await restored.node.stop()
   expect(await identity((await start({ discard: keyId }, data)).node).users()).toEqual([])
+})
+
+test('a new service gives opaque ids, which outlast a rename and never pass to another user', async () => {
+  const { node, admin, as } = await start()
+  const audited: unknown[] = []
+  node.apps.access.onAudit((event) => audited.push(event))
+  const logIn = async (name) => as((await admin('login', { name, password })).token)
+  const { id } = await admin('user create', { name: 'ada@example.com', password, role: ['editor'] })
+  expect(id).toMatch(/^u-[\da-f]{24}$/)
+  const ada = await logIn('ADA@example.com')
+  await admin('policy set', { name: 'p', policy: 'forbid (principal == User::"ada@example.com", action == Action::"edit", resource);' })
+  expect(await codeOf(ada('edit'))).toBe('access-denied')
+  await admin('user rename', { name: 'ada@example.com', to: 'lin@example.com' })
+  expect(await identity(node).user('lin@example.com')).toMatchObject({ id, name: 'lin@example.com' })
+  expect(await codeOf(ada('edit'))).toBe('access-denied')
+  for (const name of ['ada@example.com', id]) expect(await codeOf(logIn(name))).toBe('credentials-invalid')
+  await ada('password change', { current: password, password })
+  await admin('user remove', { name: 'lin@example.com' })
+  for (const name of ['ada@example.com', 'lin@example.com']) {
+    expect((await admin('user create', { name, password, role: ['editor'] })).id).not.toBe(id)
+    expect(await (await logIn(name))('edit')).toBe(true)
+  }
+  expect(await codeOf(admin('user create', { name: id, password }))).toBe('name-invalid')
+  expect(await admin('user create', { name: 'back', id, password })).toMatchObject({ id })
+  const aboutUsers = audited.filter(({ action }: any) => !action.startsWith('policy'))
+  expect(JSON.stringify(aboutUsers)).not.toContain('example.com')
+  expect(aboutUsers).toContainEqual(expect.objectContaining({ action: 'user remove', details: { input: { name: id } } }))
+})
+
+test('a service that has data keeps names as ids until it is switched, and the choice is stored', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'troupe-identity-'))
+  const note = defineEntity('note', { state: () => ({ n: 0 }), on: { add: ({ state }) => ++state.n } })
+  const earlier = await startNode({ name: 'one', data })
+  await earlier.entity(note, 'ada').ask('add')
+  await earlier.stop()
+  const idOf = async (name, config) => {
+    const { node, admin } = await start(config, data)
+    const { id } = await admin('user create', { name, password })
+    const [keyId, warnings] = [clusterKey(node).id, await node.apps.access.provider.warnings()]
+    await node.stop()
+    return { id, keyId, warnings }
+  }
+  expect(await idOf('ada@example.com', {})).toMatchObject({ id: 'ada@example.com', warnings: [{}] })
+  const { id, keyId } = await idOf('bob', { ids: 'opaque' })
+  expect(id).toMatch(/^u-/)
+  rmSync(join(data, 'apps/identity/cluster.key'))
+  expect(await idOf('cy', { discard: keyId })).toMatchObject({ id: expect.stringMatching(/^u-/), warnings: [] })
+})
+
+test('refuses a name that looks like a taken or reserved one', async () => {
+  const { admin } = await start()
+  const create = (name) => codeOf(admin('user create', { name, password }))
+  for (const name of ['paula', 'coco', 'иван', 'lan']) expect(await create(name)).toBe('ok')
+  for (const name of ['p\u0430ula', '\u0441\u043e\u0441\u043e', 'Ian']) expect(await create(name)).toBe('user-exists')
+  expect(await create('\u0430dmin')).toBe('name-invalid')
+  expect(await codeOf(admin('user rename', { name: 'coco', to: 'p\u0430ula' }))).toBe('user-exists')
 })

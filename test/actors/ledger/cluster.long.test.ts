@@ -10,7 +10,7 @@ test('keeps logins and acknowledged entries when their node is killed', async ()
   await using cluster = await serveProcesses({ count: 4, kinds: { n4: 'local' }, apps: ['ledger'] })
   const [first, second, third, untrusted] = cluster.nodes
   const ada = { name: 'ada', password: 'correct horse' }
-  await first.call('user create', { ...ada, role: ['operate'] })
+  await first.call('user create', { ...ada, id: 'ada', role: ['operate'] })
   await Promise.all(
     [first, second, third].map((node) => node.call('secret set', { name: node.name, value: 'x' })),
   )

@@ -7,7 +7,7 @@ import { serveInProcess } from '../../support/serve.ts'
 test.skipIf(!hasChromium)('manages access and verifies its record in the browser', async () => {
   await using service = await serveInProcess({ apps: ['ledger'] })
   const root = { name: 'root', password: 'correct horse' }
-  await service.call('user create', { ...root, role: ['admin'] })
+  await service.call('user create', { ...root, id: 'root', role: ['admin'] })
   await using ui = await openInspector(
     { url: service.url, token: (await service.call('login', root)).token },
     'users',

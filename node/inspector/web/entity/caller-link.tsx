@@ -4,6 +4,7 @@ import { call, Link, useSession } from '../index.ts'
 import type { ReactNode } from 'react'
 
 interface Account {
+  readonly id: string
   readonly name: string
   readonly profile?: { readonly name?: string; readonly userName?: string }
 }
@@ -13,7 +14,7 @@ const names = new Map<string, Promise<string | undefined>>()
 
 /** People choose their name at their provider, so the start of the id stays visible. Only administrators may list accounts. */
 export function CallerLink({ caller }: { caller: string }): ReactNode {
-  const hasName = useSession().can('admin') && caller.startsWith('oidc:')
+  const hasName = useSession().can('admin') && /^(oidc:|u-)/.test(caller)
   const [found, setFound] = useState<{ caller: string; name: string | undefined }>()
   useEffect(() => {
     if (hasName) void nameOf(caller).then((name) => setFound({ caller, name }))
@@ -30,8 +31,8 @@ function nameOf(id: string): Promise<string | undefined> {
     names.get(id) ??
     call<Account[]>('user list', { search: id }).then(
       (accounts) => {
-        const { profile } = accounts.find((account) => account.name === id) ?? {}
-        return profile?.name ?? profile?.userName
+        const { profile, name: loginName } = accounts.find((account) => account.id === id) ?? {}
+        return profile?.name ?? profile?.userName ?? (loginName === id ? undefined : loginName)
       },
       () => undefined,
     )

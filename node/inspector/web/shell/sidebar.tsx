@@ -73,5 +73,5 @@ export function Sidebar({
 /** The id of someone who signs in through a provider is usually a UUID. */
 function shownName({ id, attributes = {} }: Caller): string {
   const name = attributes['name'] ?? attributes['userName'] ?? attributes['email']
-  return id.startsWith('oidc:') && typeof name === 'string' ? name : id
+  return typeof name === 'string' ? name : id
 }

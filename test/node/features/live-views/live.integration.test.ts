@@ -20,7 +20,7 @@ let service: Awaited<ReturnType<typeof serveInProcess>>
 let port: number
 
 async function start() {
-  const config = { identity: { registration: 'view' } }
+  const config = { identity: { registration: 'view', ids: 'names' } }
   service = await serveInProcess({ apps: [app, tokens], data, config, http: { listen: `127.0.0.1:${port}` } })
 }
 

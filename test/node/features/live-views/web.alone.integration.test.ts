@@ -109,7 +109,7 @@ describe('on three nodes', () => {
       env: { ...process.env, NODE_ENV: 'production' },
     })
     const apps = [join(folder, 'app.ts'), fileURLToPath(new URL('board-app.ts', import.meta.url))]
-    const config = { identity: { registration: 'shopper' } }
+    const config = { identity: { registration: 'shopper', ids: 'names' } }
     const env = { TROUPE_THREADS: '0' }
     ;({ nodes } = cleanup.use(await serveProcesses({ count: 3, apps, config, env, sharesOrigins: false })))
     // A node's shards get their replicas with its first durable entity, and `replicated` expects them on every node.

@@ -77,7 +77,7 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
     })
     const nodes = await startNodes(cleanup, store, {
       apps: [join(cwd, 'app.ts')],
-      config: { identity: { registration: 'user' } },
+      config: { identity: { registration: 'user', ids: 'names' } },
     })
     const [browser, errors] = [cleanup.use(await launchChromium()), []]
     const visit = async (name, { url }) => {

@@ -32,7 +32,7 @@ const app = defineApp({
       summary: 'Add an item.',
       role: 'customer',
       parameters: {
-        item: param.json('anything'),
+        item: param.json('anything', z.any()),
         amount: param.optionOr(param.count('how many', { min: 1, max: 9 }), 1),
       },
       run: (input, { caller }) => ({ ...input, by: caller.id }),
