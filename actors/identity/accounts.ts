@@ -58,7 +58,12 @@ export function tokensOf({ tokens }: Records, user: UserRecord): TokenRecord[] {
 export function attributesOf(user: UserRecord): Record<string, unknown> {
   const { generation = 0, subjects, profile } = user
   const isLocal = !user.name.startsWith(oidcPrefix)
-  return { generation, ...(isLocal && { name: loginNameOf(user) }), ...(subjects && { subjects }), ...profile }
+  return {
+    generation,
+    ...(isLocal && { name: loginNameOf(user) }),
+    ...(subjects && { subjects }),
+    ...profile,
+  }
 }
 
 /** The changes that store an account. There are none if it is stored as it is. */

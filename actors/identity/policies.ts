@@ -76,7 +76,8 @@ export class Policies {
     if (!entityTypes.includes(type))
       throw invalid(name, `there is no type ${quote(type)}; use ${entityTypes.join(', ')}`)
     const user = type === 'User' ? accountOf(records, id) : undefined
-    const spelling = [user?.login, user?.name].find((one) => one !== undefined && userKey(one) === userKey(id)) ?? id
+    const spelling =
+      [user?.login, user?.name].find((one) => one !== undefined && userKey(one) === userKey(id)) ?? id
     if (spelling !== id) throw invalid(name, `write the user ${quote(id)} as ${quote(spelling)}`)
     if (type !== 'Role' || id === 'public') return
     checkRoles(

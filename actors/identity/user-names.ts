@@ -19,8 +19,12 @@ export function newOpaqueId(): string {
 /** @returns the name as it is stored @throws {Fault} `name-invalid` */
 export function checkUserName(given: string, { mayBeId = false } = {}): string {
   const name = given.trim().normalize('NFKC')
-  if (reservedNames.includes(userKey(name)) || (!mayBeId && opaqueId.test(userKey(name)))) throw reserved(name)
-  if (/^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@+-]{0,63}$/u.test(name) && !/\p{Default_Ignorable_Code_Point}/u.test(name))
+  if (reservedNames.includes(userKey(name)) || (!mayBeId && opaqueId.test(userKey(name))))
+    throw reserved(name)
+  if (
+    /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._@+-]{0,63}$/u.test(name) &&
+    !/\p{Default_Ignorable_Code_Point}/u.test(name)
+  )
     return name
   throw new Fault('name-invalid', `Cannot use ${quote(given)} as a user name`, {
     hint: 'Use up to 64 letters, digits or . _ @ + -, starting with a letter or digit.',
@@ -28,7 +32,9 @@ export function checkUserName(given: string, { mayBeId = false } = {}): string {
 }
 
 function reserved(name: string): Fault {
-  return new Fault('name-invalid', `The user name ${quote(name)} is reserved`, { hint: 'Choose a personal name.' })
+  return new Fault('name-invalid', `The user name ${quote(name)} is reserved`, {
+    hint: 'Choose a personal name.',
+  })
 }
 
 export function nameTaken(name: string, hint: string = 'Choose another name.'): Fault {
@@ -46,7 +52,9 @@ export async function loadNameCheck(kind: IdKind): Promise<NameCheck> {
   const { default: unhomoglyph } = await import('unhomoglyph')
   // Names ignore case, and a capital I looks like another letter than a small i does.
   const skeletonsOf = (name: string): string[] =>
-    [name, name.toLowerCase()].map((text) => unhomoglyph(text.normalize('NFD')).normalize('NFD').toLowerCase())
+    [name, name.toLowerCase()].map((text) =>
+      unhomoglyph(text.normalize('NFD')).normalize('NFD').toLowerCase(),
+    )
   return (records, name, id) => {
     const own = skeletonsOf(name)
     const looksLike = (others: readonly string[]): boolean => others.some((one) => own.includes(one))
@@ -59,7 +67,8 @@ export async function loadNameCheck(kind: IdKind): Promise<NameCheck> {
       if (user.name === id || user.name.startsWith(oidcPrefix)) continue
       const others = skeletons.get(user) ?? skeletonsOf(loginNameOf(user))
       skeletons.set(user, others)
-      if (looksLike(others)) throw nameTaken(name, 'It looks like the name of another user. Choose another name.')
+      if (looksLike(others))
+        throw nameTaken(name, 'It looks like the name of another user. Choose another name.')
     }
   }
 }
@@ -75,7 +84,9 @@ export function checkPolicies(policies: Records['policies'], name: string, isReu
     const isInherited = isReused && text.includes(quote(name))
     if (other === undefined && !isInherited) continue
     const problem =
-      other === undefined ? `names the removed user ${quote(name)}` : `spells ${quote(name)} as ${quote(other)}`
+      other === undefined
+        ? `names the removed user ${quote(name)}`
+        : `spells ${quote(name)} as ${quote(other)}`
     throw new Fault('name-invalid', `The policy ${quote(policy)} ${problem}`, {
       hint: 'Change or remove that policy first, or choose another name.',
     })
@@ -93,7 +104,9 @@ export function withUserIds(records: Records, policy: string): string {
 /** Before an account gives up its login name: the policies stay with the account, and do not pass to the name's next user. */
 export function policiesById({ policies }: Records, { name: id, login }: UserRecord): Change[] {
   return [...policies].flatMap(([policy, text]): Change[] => {
-    const next = text.replaceAll(namedUser, (whole, name) => (name === login ? `User::${JSON.stringify(id)}` : whole))
+    const next = text.replaceAll(namedUser, (whole, name) =>
+      name === login ? `User::${JSON.stringify(id)}` : whole,
+    )
     return next === text ? [] : [['policies', policy, next]]
   })
 }

@@ -8,7 +8,14 @@ import { checkRoles } from './roles.ts'
 import { SecondFactors, hasSecondFactor } from './second-factors.ts'
 import { serviceGeneration, servicePrefix } from './service-tokens.ts'
 import { revocations } from './tokens.ts'
-import { checkPolicies, checkUserName, loadNameCheck, nameTaken, newOpaqueId, policiesById } from './user-names.ts'
+import {
+  checkPolicies,
+  checkUserName,
+  loadNameCheck,
+  nameTaken,
+  newOpaqueId,
+  policiesById,
+} from './user-names.ts'
 import type { AppContext, Caller, RateLimiter } from 'troupe'
 import type { Change, UserRecord } from './records.ts'
 import type { Replica } from './store/replica.ts'
@@ -102,7 +109,8 @@ export class Users {
     const { removedUsers } = records
     const key = userKey(name)
     const user = accountOf(records, name)
-    if (user !== undefined && (user.login === undefined || userKey(user.name) === key)) return { generation: user.generation ?? 0, isRemoved: false }
+    if (user !== undefined && (user.login === undefined || userKey(user.name) === key))
+      return { generation: user.generation ?? 0, isRemoved: false }
     return { generation: Number(removedUsers.get(key) ?? 0), isRemoved: removedUsers.has(key) }
   }
 
@@ -271,7 +279,10 @@ export class Users {
       const generation = Number(records.removedUsers.get(userKey(id)) ?? 0)
       if (accountOf(records, id) !== undefined) throw nameTaken(id)
       if (generation > 0 && restored === undefined)
-        throw nameTaken(name, 'Choose another name. An administrator can restore the removed account with --id.')
+        throw nameTaken(
+          name,
+          'Choose another name. An administrator can restore the removed account with --id.',
+        )
       checkFree(records, name, id)
       checkPolicies(records.policies, name, generation > 0 && id === name)
       return [['users', userKey(id), { ...user, generation }]]

@@ -78,7 +78,9 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
   input,
   run,
   ...spec
-}: ReadSpec<N, Given, Input, R> & { readonly result?: StandardSchemaV1<unknown, O> | undefined }): AppCommand<{
+}: ReadSpec<N, Given, Input, R> & {
+  readonly result?: StandardSchemaV1<unknown, O> | undefined
+}): AppCommand<{
   name: N
   parameters: { readonly readInput: Given }
   input: Given

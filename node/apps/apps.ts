@@ -263,7 +263,13 @@ export class Apps {
       )
       const dataDir = join(this.#dataRoot(), app.name)
       mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-      this.#settings[app.name] = { config, dataDir, nodeName, ...this.#sharedSettings, ...(app.name === 'identity' && { isFreeOfNames: await this.#isFreeOfNames() }) }
+      this.#settings[app.name] = {
+        config,
+        dataDir,
+        nodeName,
+        ...this.#sharedSettings,
+        ...(app.name === 'identity' && { isFreeOfNames: await this.#isFreeOfNames() }),
+      }
     }
     if (coordinator === undefined || added.length === 0) return
     // A call fails only if its thread is lost, and the replacement gets the settings when it starts.

@@ -143,7 +143,9 @@ function* undeclaredReads(app: App, apps: readonly App[]): Generator<TypeProblem
   const rules = apps.flatMap((one) => one.rules)
   const reads = (app.spec.commands ?? []).filter((one) => one.isRead === true && one.isForEverybody !== true)
   for (const { definition } of app.entities) {
-    const names = reads.flatMap(({ name, role }) => (isNarrowedFor(role, definition.name, rules) ? `"${name}"` : []))
+    const names = reads.flatMap(({ name, role }) =>
+      isNarrowedFor(role, definition.name, rules) ? `"${name}"` : [],
+    )
     if (names.length > 0)
       yield {
         type: definition.name,

@@ -133,7 +133,9 @@ export class CommandRunner {
     const names = risk === 'high' ? Object.keys(parameters).filter((name) => parameters[name]?.namesUser) : []
     const { provider } = this.#access
     const idOf = (name: unknown): string | undefined =>
-      typeof name === 'string' && provider?.auditedId !== undefined ? provider.auditedId(name) : (name as string)
+      typeof name === 'string' && provider?.auditedId !== undefined
+        ? provider.auditedId(name)
+        : (name as string)
     return Object.fromEntries(names.map((name) => [name, known[name] ?? idOf(input[name])]))
   }
 
@@ -167,7 +169,10 @@ export class CommandRunner {
     const run = (): unknown => command.run(input, { caller, signal, progress, idempotencyKey })
     // A removed user has an id only before the command, and a new one only afterwards.
     const ids = this.#userIds(command, input)
-    const audited = () => ({ input: auditedInput(command, { ...input, ...this.#userIds(command, input, ids) }), ...(attempt !== undefined && { attempt }) })
+    const audited = () => ({
+      input: auditedInput(command, { ...input, ...this.#userIds(command, input, ids) }),
+      ...(attempt !== undefined && { attempt }),
+    })
     return {
       run:
         attempt === undefined ? run : () => this.#access.recordIntent(request, caller, audited()).then(run),

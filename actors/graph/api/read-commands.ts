@@ -152,7 +152,9 @@ export const readCommands: readonly AppCommand[] = [
     ...reader,
     http: { method: 'POST', path: '/query' },
     parameters: {
-      query: jsonCheckedLater<Query>('match, and optionally where, select, order, distinct, limit and offset'),
+      query: jsonCheckedLater<Query>(
+        'match, and optionally where, select, order, distinct, limit and offset',
+      ),
     },
     run: ({ query }, context) => deviceOf(context).queries.query(query, { signal: context.signal }),
     render: ({ rows, next, warning }) =>

@@ -122,7 +122,9 @@ export const writeCommands: readonly AppCommand[] = [
     summary: 'Apply several operations atomically.',
     ...writes,
     http: { method: 'POST', path: '/graph/updates' },
-    parameters: { operations: jsonCheckedLater<Operation[]>('a list of put, delete, link and unlink operations') },
+    parameters: {
+      operations: jsonCheckedLater<Operation[]>('a list of put, delete, link and unlink operations'),
+    },
     run: ({ operations }, context) => update(context, operations),
   }),
   defineCommand({

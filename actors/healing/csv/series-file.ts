@@ -1,12 +1,18 @@
 // Reads a time series from CSV, detecting its separator, header and number and date formats.
 import { Fault } from 'troupe'
 import { errorText } from '../../shared/values.ts'
-import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.ts'
+import { fromDayNumbers, parseNumber, parseTime } from '../../../node/platform/tables/cells.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
-import { announcedDelimiter, delimiters, parseRows, regularity, tableEnd } from '../../shared/text/csv.ts'
-import { isUnitsRow, totalLabel } from '../../shared/text/layout.ts'
-import type { CsvRow } from '../../shared/text/csv.ts'
-import type { DateOrder, DecimalMark } from '../../shared/text/cells.ts'
+import {
+  announcedDelimiter,
+  delimiters,
+  parseRows,
+  regularity,
+  tableEnd,
+} from '../../../node/platform/tables/csv.ts'
+import { isUnitsRow, totalLabel } from '../../../node/platform/tables/layout.ts'
+import type { CsvRow } from '../../../node/platform/tables/csv.ts'
+import type { DateOrder, DecimalMark } from '../../../node/platform/tables/cells.ts'
 
 export interface SeriesOptions {
   readonly column?: string | undefined

@@ -21,7 +21,8 @@ import type { IssuedToken, TokenInfo } from '../tokens.ts'
 export type TokenRow = ReturnType<typeof row>
 
 function row(node: Node, { id, kind, name, user, roles, expiresAt, createdBy }: TokenInfo) {
-  const nameOf = (userId: string): string => accountOf(services(node).replica.records, userId)?.login ?? userId
+  const nameOf = (userId: string): string =>
+    accountOf(services(node).replica.records, userId)?.login ?? userId
   return {
     id,
     kind,
@@ -132,7 +133,8 @@ export const loginCommands: readonly AppCommand[] = [
     summary: "List your logins and API tokens, or everyone's for an administrator.",
     role: 'user',
     http: { method: 'GET', path: '/tokens' },
-    run: async (_, { node, caller }) => (await services(node).tokens.list(caller)).map((one) => row(node, one)),
+    run: async (_, { node, caller }) =>
+      (await services(node).tokens.list(caller)).map((one) => row(node, one)),
   }),
   defineCommand({
     name: 'token revoke',

@@ -69,7 +69,9 @@ export const userCommands: readonly AppCommand[] = [
       name: userName,
       ...passwordOptions,
       role: roleOption,
-      id: param.option(param.text('restore the account that had this id, with what apps have stored under it')),
+      id: param.option(
+        param.text('restore the account that had this id, with what apps have stored under it'),
+      ),
     },
     http: { method: 'POST', path: '/users', status: 201 },
     async run({ name, password, file, role, id }, { node }) {

@@ -14,10 +14,20 @@ export function prefixOf({ issuers, users }: Records, issuer: string): string | 
 export function withPrefix(person: Person, prefix: string): Person {
   const prefixed = (id: string): string => oidcPrefix + prefix + id.slice(oidcPrefix.length)
   const { id, personId, subjects } = person
-  return { ...person, id: prefixed(id), personId: personId && prefixed(personId), subjects: subjects.map(prefixed) }
+  return {
+    ...person,
+    id: prefixed(id),
+    personId: personId && prefixed(personId),
+    subjects: subjects.map(prefixed),
+  }
 }
 
-export function acceptance(records: Records, issuer: string, provider: 'same' | 'other', nowMs: number): Change[] {
+export function acceptance(
+  records: Records,
+  issuer: string,
+  provider: 'same' | 'other',
+  nowMs: number,
+): Change[] {
   const [last] = [...records.issuers.values()].toSorted((a, b) => b.acceptedAt - a.acceptedAt)
   const prefix = provider === 'same' ? (last?.prefix ?? '') : `${hash('sha256', issuer).slice(0, 12)}:`
   const unrecorded = last === undefined ? records.users.having('issuer') : []

@@ -11,7 +11,8 @@ import type { Tokens } from '../tokens.ts'
 import type { Person } from './claims.ts'
 import type { Logout } from './oidc.ts'
 
-export const acceptHint = 'Run "troupe oidc accept same" if it is the same provider, or else "troupe oidc accept other".'
+export const acceptHint =
+  'Run "troupe oidc accept same" if it is the same provider, or else "troupe oidc accept other".'
 
 type Context = AppContext<{ loginMs: number; oidcIssuer: string | undefined }>
 
@@ -113,7 +114,9 @@ export class SignOn {
   /** The configured issuer, if it has changed and its users are refused. */
   async unacceptedIssuer(): Promise<string | undefined> {
     const issuer = URL.parse(this.#app.config.oidcIssuer ?? '')?.href
-    return issuer !== undefined && prefixOf(await this.#replica.cached(), issuer) === undefined ? issuer : undefined
+    return issuer !== undefined && prefixOf(await this.#replica.cached(), issuer) === undefined
+      ? issuer
+      : undefined
   }
 
   /** Rejects with `issuer-conflict` if the issuer has not changed. */
@@ -134,7 +137,8 @@ export class SignOn {
   async #ofAcceptedIssuer(known: Records, person: Person): Promise<Person | undefined> {
     const { issuer } = person.membership
     const { node, clock } = this.#app
-    const isFirst = (records: Records): boolean => records.issuers.size === 0 && prefixOf(records, issuer) === ''
+    const isFirst = (records: Records): boolean =>
+      records.issuers.size === 0 && prefixOf(records, issuer) === ''
     if (isFirst(known) && person.refusal === undefined && node.formatLevel >= formatLevels.userIds)
       await this.#replica.update((records) =>
         isFirst(records) ? [['issuers', issuer, { prefix: '', acceptedAt: clock.wall() }]] : [],

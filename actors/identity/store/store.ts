@@ -112,7 +112,14 @@ export const store = defineActor('identity-store', {
       const { keyId, ids, version, recent, pages } = self.state
       const behind = typeof known === 'number' ? version - known : Infinity
       if (!(behind >= 0 && behind <= recent.length))
-        return { keyId, ids, version, changes: ownChanges(self.state), isComplete: true, pages: new Map(pages) }
+        return {
+          keyId,
+          ids,
+          version,
+          changes: ownChanges(self.state),
+          isComplete: true,
+          pages: new Map(pages),
+        }
       const changed = new Set(recent.slice(recent.length - behind).flatMap((write) => write.ids))
       return { keyId, ids, version, changes: await read(self, [...changed]), isComplete: false }
     },

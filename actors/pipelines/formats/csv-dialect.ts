@@ -3,8 +3,13 @@
 import { writeFile } from 'node:fs/promises'
 import { parse } from 'csv-parse/sync'
 import { Fault } from 'troupe'
-import { announcedDelimiter, delimiters, regularity, tolerantOptions } from '../../shared/text/csv.ts'
-import { isFilled, mostCommon } from '../../shared/text/layout.ts'
+import {
+  announcedDelimiter,
+  delimiters,
+  regularity,
+  tolerantOptions,
+} from '../../../node/platform/tables/csv.ts'
+import { isFilled, mostCommon } from '../../../node/platform/tables/layout.ts'
 import { quoteText } from '../data/columns.ts'
 import { Standardizer } from './csv-standardizer.ts'
 import type { Workspace } from '../data/workspace.ts'

@@ -173,7 +173,9 @@ export const pipelineCommands: readonly AppCommand[] = [
       definition,
       params,
       limit,
-      given: param.option(jsonCheckedLater<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources')),
+      given: param.option(
+        jsonCheckedLater<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources'),
+      ),
     },
     http: { method: 'POST', path: '/pipelines/dry-run' },
     run: async (input, { environment, signal }) =>

@@ -7,7 +7,13 @@ import { pause } from '../../../runtime/time/pause.ts'
 import { tablesOf } from '../../../runtime/definitions/sql-tables.ts'
 import { expired, within } from '../../../runtime/time/timeout.ts'
 import { EngineClient, sqlBusy, sqlInvalid } from './engine/engine-client.ts'
-import { sqlCallerStatementsMax, sqlMemoryMiB, sqlOperatorMsMax, sqlReadMsMax, sqlStatementsMax } from './sql-limits.ts'
+import {
+  sqlCallerStatementsMax,
+  sqlMemoryMiB,
+  sqlOperatorMsMax,
+  sqlReadMsMax,
+  sqlStatementsMax,
+} from './sql-limits.ts'
 import { SqlSession } from './sql-session.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
@@ -179,7 +185,15 @@ export class NodeSql {
         if (asker.kind === 'read') this.#noteUndeclared(definition)
       }
       const limits = session.engine.hasRealTime ? { waitMs: limitMs, runMs: limitMs } : undefined
-      const request = { number: ++this.#lastNumber, text, values, tables: parsed.tables, rowsMax, asker, limits }
+      const request = {
+        number: ++this.#lastNumber,
+        text,
+        values,
+        tables: parsed.tables,
+        rowsMax,
+        asker,
+        limits,
+      }
       if (session === this.#session) return await session.run(used, request, limitMs, statement.signal)
     } catch (error) {
       if (!this.#ended.has(session) || this.#isClosed) throw error

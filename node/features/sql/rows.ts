@@ -12,7 +12,8 @@ export function cellsOf(tables: readonly Table[], key: string, state: unknown): 
   const [problem] = unfitFields(tables, state).values()
   if (problem !== undefined) throw new TypeError(problem)
   return tables.map(({ fields, items }) => {
-    if (items === undefined) return [key, ...fields.map(([field, kind]) => cellOf(fieldOf(state, field), kind))]
+    if (items === undefined)
+      return [key, ...fields.map(([field, kind]) => cellOf(fieldOf(state, field), kind))]
     const cells: Cell[] = []
     for (const [id, item] of entriesOf(fieldOf(state, items.field))) {
       cells.push(key, items.idKind === 'integer' ? (id as number) : String(id))

@@ -231,7 +231,8 @@ export class SqlSession {
     const key = `${namesOf(copies)}\n${request.rowsMax} ${payloadDigest(request.values)} ${request.text}`
     const [versions, cached] = [versionsOf(copies), this.#cache.get(key)]
     // A caller with a long queue must not take others into it.
-    const isHeldUp = (caller = asker.caller): boolean => caller !== asker.caller && this.#deps.hasQueue(caller)
+    const isHeldUp = (caller = asker.caller): boolean =>
+      caller !== asker.caller && this.#deps.hasQueue(caller)
     if (cached?.versions === versions && !isHeldUp(cached.pendingFor)) return await cached.result
     const result = this.engine.call('run', request)
     const types = copies.map(({ definition }) => definition.name)

@@ -85,7 +85,11 @@ export class TypeCopy {
     const found = await this.#deps.changes.find(this.definition.name, 'start', true)
     await this.#engine.call(
       'define',
-      this.#tables.map((table) => ({ name: table.name, columns: columnsOf(table), advice: adviceFor(this.definition, table) })),
+      this.#tables.map((table) => ({
+        name: table.name,
+        columns: columnsOf(table),
+        advice: adviceFor(this.definition, table),
+      })),
     )
     for await (const page of this.#pages(undefined)) {
       await this.#take(page, found)
@@ -151,7 +155,10 @@ export class TypeCopy {
   async removeRemains(): Promise<void> {
     if (!this.#hasRemains) return
     this.#hasRemains = false
-    await this.#engine.call('rewrite', this.#tables.map(({ name }) => name))
+    await this.#engine.call(
+      'rewrite',
+      this.#tables.map(({ name }) => name),
+    )
   }
 
   async *#pages(

@@ -121,6 +121,11 @@ export class ExportReader {
     })
   }
 
+  /** @throws {Fault} `file-unreadable` */
+  async whole(): Promise<Uint8Array> {
+    return Buffer.concat(await Array.fromAsync(this.#pieces()))
+  }
+
   /** From the beginning, each time. @throws {Fault} `file-unreadable` `export-malformed` a line is too long, or no UTF-8 */
   async *lines(): AsyncGenerator<ReadLine, void, void> {
     const decoder = new TextDecoder('utf-8', { fatal: true })

@@ -224,7 +224,10 @@ test('a new service gives opaque ids, which outlast a rename and never pass to a
   const { id } = await admin('user create', { name: 'ada@example.com', password, role: ['editor'] })
   expect(id).toMatch(/^u-[\da-f]{24}$/)
   const ada = await logIn('ADA@example.com')
-  await admin('policy set', { name: 'p', policy: 'forbid (principal == User::"ada@example.com", action == Action::"edit", resource);' })
+  await admin('policy set', {
+    name: 'p',
+    policy: 'forbid (principal == User::"ada@example.com", action == Action::"edit", resource);',
+  })
   expect(await codeOf(ada('edit'))).toBe('access-denied')
   await admin('user rename', { name: 'ada@example.com', to: 'lin@example.com' })
   expect(await identity(node).user('lin@example.com')).toMatchObject({ id, name: 'lin@example.com' })
@@ -240,7 +243,9 @@ test('a new service gives opaque ids, which outlast a rename and never pass to a
   expect(await admin('user create', { name: 'back', id, password })).toMatchObject({ id })
   const aboutUsers = audited.filter(({ action }: any) => !action.startsWith('policy'))
   expect(JSON.stringify(aboutUsers)).not.toContain('example.com')
-  expect(aboutUsers).toContainEqual(expect.objectContaining({ action: 'user remove', details: { input: { name: id } } }))
+  expect(aboutUsers).toContainEqual(
+    expect.objectContaining({ action: 'user remove', details: { input: { name: id } } }),
+  )
 })
 
 test('a service that has data keeps names as ids until it is switched, and the choice is stored', async () => {
@@ -260,14 +265,18 @@ test('a service that has data keeps names as ids until it is switched, and the c
   const { id, keyId } = await idOf('bob', { ids: 'opaque' })
   expect(id).toMatch(/^u-/)
   rmSync(join(data, 'apps/identity/cluster.key'))
-  expect(await idOf('cy', { discard: keyId })).toMatchObject({ id: expect.stringMatching(/^u-/), warnings: [] })
+  expect(await idOf('cy', { discard: keyId })).toMatchObject({
+    id: expect.stringMatching(/^u-/),
+    warnings: [],
+  })
 })
 
 test('refuses a name that looks like a taken or reserved one', async () => {
   const { admin } = await start()
   const create = (name) => codeOf(admin('user create', { name, password }))
   for (const name of ['paula', 'coco', 'иван', 'lan']) expect(await create(name)).toBe('ok')
-  for (const name of ['p\u0430ula', '\u0441\u043e\u0441\u043e', 'Ian']) expect(await create(name)).toBe('user-exists')
+  for (const name of ['p\u0430ula', '\u0441\u043e\u0441\u043e', 'Ian'])
+    expect(await create(name)).toBe('user-exists')
   expect(await create('\u0430dmin')).toBe('name-invalid')
   expect(await codeOf(admin('user rename', { name: 'coco', to: 'p\u0430ula' }))).toBe('user-exists')
 })

@@ -150,19 +150,24 @@ test("the provider's back-channel logout ends a user's logins", async () => {
   expect([await rolesOf(service, ada), await rolesOf(service, bob)]).toEqual([[], ['admin']])
 })
 
-test.each(['same', 'other'])('a changed issuer is refused until it is accepted as the %s provider', async (kind) => {
-  const [{ serve }, next] = [await start(), await start()]
-  const idOf = async (service) => {
-    const headers = { authorization: `Bearer ${await session(service, 'ada')}` }
-    return (await (await service.fetch('/api/v1/session', { headers })).json()).caller.id
-  }
-  {
-    await using before = await serve()
-    expect(await idOf(before)).toBe('oidc:ada')
-    await expect(before.call('oidc accept', { provider: kind })).rejects.toMatchObject({ code: 'issuer-conflict' })
-  }
-  await using after = await serve({ oidcIssuer: next.provider.issuer })
-  expect((await browser().logIn(after, 'ada')).status).toBe(403)
-  await after.call('oidc accept', { provider: kind })
-  expect(await idOf(after)).toMatch(kind === 'same' ? /^oidc:ada$/ : /^oidc:\w{12}:ada$/)
-})
+test.each(['same', 'other'])(
+  'a changed issuer is refused until it is accepted as the %s provider',
+  async (kind) => {
+    const [{ serve }, next] = [await start(), await start()]
+    const idOf = async (service) => {
+      const headers = { authorization: `Bearer ${await session(service, 'ada')}` }
+      return (await (await service.fetch('/api/v1/session', { headers })).json()).caller.id
+    }
+    {
+      await using before = await serve()
+      expect(await idOf(before)).toBe('oidc:ada')
+      await expect(before.call('oidc accept', { provider: kind })).rejects.toMatchObject({
+        code: 'issuer-conflict',
+      })
+    }
+    await using after = await serve({ oidcIssuer: next.provider.issuer })
+    expect((await browser().logIn(after, 'ada')).status).toBe(403)
+    await after.call('oidc accept', { provider: kind })
+    expect(await idOf(after)).toMatch(kind === 'same' ? /^oidc:ada$/ : /^oidc:\w{12}:ada$/)
+  },
+)

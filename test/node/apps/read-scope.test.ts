@@ -4,7 +4,12 @@ import { defineApp, defineCommand, defineEntity, defineRead, param } from 'troup
 import { startTestNode } from 'troupe/testing'
 import { z } from 'zod'
 
-const patient = defineEntity('patient', { state: () => ({ clinic: '' }), index: (state) => state, columns: {}, on: { ping() {} } })
+const patient = defineEntity('patient', {
+  state: () => ({ clinic: '' }),
+  index: (state) => state,
+  columns: {},
+  on: { ping() {} },
+})
 
 const uses = {
   query: (context) => context.query(patient),
@@ -25,19 +30,42 @@ test.each([
 ])('a read for %s under the rules %j is refused: %s', async (role, rules, isRefused) => {
   const commands = Object.entries(uses).flatMap(([name, use]) => [
     defineRead({ name: `${name} forgetful`, role, run: async (_, context) => void (await use(context)) }),
-    defineRead({ name: `${name} declared`, role, isForEverybody: true, run: async (_, context) => void (await use(context)) }),
-    defineRead({ name: `${name} careful`, role, run: async (_, context) => (await use(context), context.caller.id) }),
+    defineRead({
+      name: `${name} declared`,
+      role,
+      isForEverybody: true,
+      run: async (_, context) => void (await use(context)),
+    }),
+    defineRead({
+      name: `${name} careful`,
+      role,
+      run: async (_, context) => (await use(context), context.caller.id),
+    }),
   ])
-  const app = defineApp({ name: 'clinic', entities: [patient], roles: { staff: { summary: 'staff' } }, commands, access: { patient: rules } } as any)
+  const app = defineApp({
+    name: 'clinic',
+    entities: [patient],
+    roles: { staff: { summary: 'staff' } },
+    commands,
+    access: { patient: rules },
+  } as any)
   await using node = await startTestNode({ apps: [app] })
   for (const { name } of commands) {
-    const code = await (node.apps as any).call(name, {}).then(() => 'ok', (fault) => fault.code)
+    const code = await (node.apps as any).call(name, {}).then(
+      () => 'ok',
+      (fault) => fault.code,
+    )
     expect([name, code]).toEqual([name, isRefused && name.endsWith('forgetful') ? 'read-unscoped' : 'ok'])
   }
 })
 
 test("a read's result goes through its schema", async () => {
-  const read = defineRead({ name: 'one', role: 'user', result: z.object({ a: z.number() }), run: () => ({ a: 1, secret: 2 }) })
+  const read = defineRead({
+    name: 'one',
+    role: 'user',
+    result: z.object({ a: z.number() }),
+    run: () => ({ a: 1, secret: 2 }),
+  })
   await using node = await startTestNode({ apps: [defineApp({ name: 'a', commands: [read] })] })
   expect(await node.apps.call('one', {})).toEqual({ a: 1 })
 })

@@ -7,7 +7,9 @@ import { app, customer } from '../features/sql/clinic.ts'
 
 test.skipIf(!hasChromium)('lists the tables, runs a statement, and downloads its result', async () => {
   await using service = await serveInProcess({ apps: [app], threads: 0 })
-  await service.node.entity(customer, 'c1').ask('set', { name: 'Müller', points: 200n, notes: { at: new Date(0) } })
+  await service.node
+    .entity(customer, 'c1')
+    .ask('set', { name: 'Müller', points: 200n, notes: { at: new Date(0) } })
   await using ui = await openInspector(service, 'sql')
   const { page } = ui
   const click = (name: string) => page.getByRole('button', { name, exact: true }).click()
@@ -25,8 +27,15 @@ test.skipIf(!hasChromium)('lists the tables, runs a statement, and downloads its
     return readFileSync(await download.path(), 'utf8')
   }
   const at = '1970-01-01T00:00:00.000Z'
-  expect(JSON.parse(await saved('Download JSON'))).toEqual({ name: 'Müller', points: 200, notes: { at }, formula: '=1' })
-  expect(await saved('Download CSV')).toBe(`\uFEFFname,points,notes,formula\r\nMüller,200,"{""at"":""${at}""}",'=1\r\n`)
+  expect(JSON.parse(await saved('Download JSON'))).toEqual({
+    name: 'Müller',
+    points: 200,
+    notes: { at },
+    formula: '=1',
+  })
+  expect(await saved('Download CSV')).toBe(
+    `\uFEFFname,points,notes,formula\r\nMüller,200,"{""at"":""${at}""}",'=1\r\n`,
+  )
   await page.getByRole('link', { name: 'Overview' }).click()
   await statement.waitFor({ state: 'detached' })
   await page.goBack()

@@ -208,7 +208,7 @@ function kindOf(value: unknown): string {
 
 export function lineRefused({ number }: ReadLine, problem: string): Fault {
   return new Fault('import-refused', `Cannot import line ${number}: ${escapeText(problem, 400)}`, {
-    hint: 'Correct the file, and run the command again. Each line is {"key":"…","state":{…}}, as "export" writes it.',
+    hint: 'Correct the file, and run the command again. Each line is {"key":"…","state":{…}}, as "export" writes it. For CSV or flat records, pass --key COLUMN.',
     details: { line: number },
   })
 }

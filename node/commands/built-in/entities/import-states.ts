@@ -7,13 +7,14 @@ import { retryOn } from '../../../../runtime/messaging/retry.ts'
 import { ExportReader } from '../../../journal/import-export/export-file.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { defineCommand } from '../../framework/define.ts'
-import { file, flag, text } from '../../framework/parameters.ts'
+import { file, flag, option, text } from '../../framework/parameters.ts'
 import { journalAccess } from '../journal/journal-access.ts'
 import { formatLevels, requireFormatLevel } from '../../../../runtime/contracts/format-level.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ImportOutcome } from '../../../../runtime/durable/state/import-state.ts'
 import type { MainContext } from '../../framework/context.ts'
 import type { Command } from '../../framework/define.ts'
+import type { LineSource } from './flat-import/flat-lines.ts'
 import type { ImportLine } from './import-lines.ts'
 
 /** Enough to share syncs, and few enough to leave room for live traffic. */
@@ -26,6 +27,7 @@ const checkShare = 0.1
 export interface ImportInput {
   readonly type: string
   readonly file: string
+  readonly key: string | undefined
   readonly dryRun: boolean
   readonly replace: boolean
   readonly timers: boolean
@@ -42,7 +44,7 @@ export type ImportedStates = Record<ImportOutcome, number> & {
 
 export const importStates: Command<ImportInput, ImportedStates> = defineCommand({
   name: 'import',
-  summary: 'Create entities of a type from lines of JSON, as "export" writes them.',
+  summary: 'Create entities of a type from CSV, from flat JSON records, or from the lines of "export".',
   details:
     'The whole file is checked first. No handler runs. An entity that has the same state is skipped, so running it again resumes it. The node reads the file from its own disk.',
   risk: 'high',
@@ -50,12 +52,13 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
   parameters: {
     type: text('an entity type without events'),
     file: file('a line for each entity: {"key":"…","state":{…}}'),
+    key: option(text('the column that has the keys, for a CSV file or flat JSON records')),
     dryRun: flag('only check the file, without looking at the stored entities'),
     replace: flag('overwrite the entities that have another state'),
     timers: flag("give the entities the file's timers instead of their own; those that are due fire at once"),
     noTimers: flag("ignore the file's timers"),
   },
-  examples: ['import customer ./customers.jsonl --dry-run'],
+  examples: ['import customer ./customers.jsonl --dry-run', 'import customer ./customers.csv --key id'],
   view: {
     counts: 'bytes',
     isNo: ({ refused }) => refused.length > 0,
@@ -88,7 +91,11 @@ export const importStates: Command<ImportInput, ImportedStates> = defineCommand(
       )
     await using reader = await ExportReader.open(disk, input.file)
     try {
-      return await importFile(reader, definition, input, context)
+      const lines =
+        input.key === undefined
+          ? reader
+          : await (await import('./flat-import/flat-lines.ts')).flatLines(reader, definition, input.key)
+      return await importFile(lines, definition, input, context)
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'export-malformed') throw error
       throw new Fault('import-refused', error.message.replace(' of the export', ''), {
@@ -118,7 +125,7 @@ function importedType({ node }: MainContext, type: string): ActorDefinition {
 }
 
 async function importFile(
-  reader: ExportReader,
+  reader: LineSource,
   definition: ActorDefinition,
   { dryRun, replace, timers, noTimers }: ImportInput,
   { node, signal, progress }: MainContext,

@@ -74,9 +74,9 @@ function copiedFields(definition: ActorDefinition, state: State, initial: unknow
     const fields = indexOf(repaired)
     if (fields === undefined) continue
     const copied = Object.keys(state).flatMap((source) =>
-      Object.entries((source === broken ? undefined : indexOf({ ...repaired, [source]: marker })) ?? {}).flatMap(
-        ([field, value]) => (value === marker ? [[field, fields[field]] as const] : []),
-      ),
+      Object.entries(
+        (source === broken ? undefined : indexOf({ ...repaired, [source]: marker })) ?? {},
+      ).flatMap(([field, value]) => (value === marker ? [[field, fields[field]] as const] : [])),
     )
     return Object.fromEntries(copied) as IndexFields
   }

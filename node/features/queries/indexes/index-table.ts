@@ -342,7 +342,9 @@ export class IndexTable implements TableLayout {
 
   /** Rows of these shards whose entities cannot be indexed. */
   failedRows(shards: readonly number[], countMax: number): Promise<DirtyRow[]> {
-    return this.#database.all(`select id, wanted from ${this.table} where ${inShards(shards)} and dirty < 0 limit ${countMax}`)
+    return this.#database.all(
+      `select id, wanted from ${this.table} where ${inShards(shards)} and dirty < 0 limit ${countMax}`,
+    )
   }
 
   /** The next rows in path order. */

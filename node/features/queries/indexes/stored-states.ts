@@ -76,7 +76,11 @@ function readsClock(definition: ActorDefinition, state: unknown): boolean {
 }
 
 /** @throws what the replay throws */
-export async function storedState({ durability }: IndexStore, definition: ActorDefinition, id: string): Promise<unknown> {
+export async function storedState(
+  { durability }: IndexStore,
+  definition: ActorDefinition,
+  id: string,
+): Promise<unknown> {
   return (await settledState(durability, definition, id, journalSource(durability.journal, id))).state
 }
 

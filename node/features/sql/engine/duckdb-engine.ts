@@ -35,7 +35,12 @@ export class DuckDbEngine {
   /** Each ends a statement that waits or runs, by its number. */
   readonly #stops = new Map<number, AbortController>()
 
-  private constructor(instance: DuckDBInstance, writer: DuckDBConnection, memoryMiB: number, onStuck: () => void) {
+  private constructor(
+    instance: DuckDBInstance,
+    writer: DuckDBConnection,
+    memoryMiB: number,
+    onStuck: () => void,
+  ) {
     this.#instance = instance
     this.#writer = writer
     this.#tables = new EngineTables(writer, memoryMiB)
@@ -97,7 +102,10 @@ export class DuckDbEngine {
     this.#stops.set(number, stop)
     const waiting =
       limits &&
-      setTimeout(() => stop.abort(new EngineError('busy', 'other statements have kept its engine busy')), limits.waitMs)
+      setTimeout(
+        () => stop.abort(new EngineError('busy', 'other statements have kept its engine busy')),
+        limits.waitMs,
+      )
     const answer = this.#turns[asker.kind]
       .take(asker.kind === 'read' ? asker.caller : '', stop.signal, () => {
         clearTimeout(waiting)
@@ -111,10 +119,16 @@ export class DuckDbEngine {
     return { answer }
   }
 
-  async #runInTime(connection: DuckDBConnection, request: RunRequest, stop: AbortController): Promise<SqlResult> {
+  async #runInTime(
+    connection: DuckDBConnection,
+    request: RunRequest,
+    stop: AbortController,
+  ): Promise<SqlResult> {
     const { limits, tables } = request
     const run = (): Promise<SqlResult> =>
-      this.#types.before(connection, request, this.#tables.adviceFor(tables), () => runStatement(connection, request))
+      this.#types.before(connection, request, this.#tables.adviceFor(tables), () =>
+        runStatement(connection, request),
+      )
     if (limits === undefined) return await run()
     stop.signal.throwIfAborted()
     const { runMs } = limits

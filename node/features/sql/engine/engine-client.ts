@@ -27,8 +27,7 @@ export class EngineClient {
     const response = await this.#link.send(method, input)
     if ('answer' in response) return response.answer as EngineCalls[M]['answer']
     const { problem, message, hint } = response
-    if (problem === 'ended' || problem === 'missing' || changesTables.has(method))
-      this.close()
+    if (problem === 'ended' || problem === 'missing' || changesTables.has(method)) this.close()
     throw faultOf(problem, message, hint)
   }
 

@@ -80,7 +80,10 @@ export function startEngineProcess({ memoryMiB, stallMs, ended }: EngineOptions)
 function cpuTicksOf(pid: number | undefined): number | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const [user, system] = stat.slice(stat.lastIndexOf(')') + 2).split(' ').slice(11)
+    const [user, system] = stat
+      .slice(stat.lastIndexOf(')') + 2)
+      .split(' ')
+      .slice(11)
     return Number(user) + Number(system)
   } catch {
     return undefined

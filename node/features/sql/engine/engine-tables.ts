@@ -71,7 +71,9 @@ export class EngineTables {
       keys.length === 1
         ? ['= $1', keys[0] as string]
         : ['IN (SELECT unnest($1::JSON::VARCHAR[]))', JSON.stringify(keys.map((key) => key.toWellFormed()))]
-    const deleted = await this.#writer.run(`DELETE FROM ${quoted(table.name)} WHERE _key ${condition}`, [value])
+    const deleted = await this.#writer.run(`DELETE FROM ${quoted(table.name)} WHERE _key ${condition}`, [
+      value,
+    ])
     const { largeRows, small } = table
     let [smallRows, largeBytes] = [deleted.rowsChanged, 0]
     for (const key of keys) {

@@ -131,7 +131,9 @@ export function nodesIn(tree: unknown, found: PlanNode[] = []): PlanNode[] {
 }
 
 function listOf(member: unknown): PlanNode[] {
-  return Array.isArray(member) ? member.filter((one): one is PlanNode => typeof one === 'object' && one !== null) : []
+  return Array.isArray(member)
+    ? member.filter((one): one is PlanNode => typeof one === 'object' && one !== null)
+    : []
 }
 
 function operandsOf(node: PlanNode): PlanNode[] {

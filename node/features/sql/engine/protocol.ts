@@ -111,5 +111,7 @@ export class EngineError extends Error {
 /** Roughly what these cells take, in the node's heap as well as in the engine. */
 export function cellBytes(cell: Cell): number {
   if (typeof cell === 'string') return 16 + cell.length
-  return typeof cell === 'object' && cell !== null ? cell.reduce<number>((sum, one) => sum + cellBytes(one), 16) : 8
+  return typeof cell === 'object' && cell !== null
+    ? cell.reduce<number>((sum, one) => sum + cellBytes(one), 16)
+    : 8
 }

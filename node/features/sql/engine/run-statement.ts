@@ -33,7 +33,8 @@ export async function runStatement(
   for (let index = 0; index < result.chunkCount; index++)
     for (const cells of result.getChunk(index).getRows()) {
       for (const cell of cells)
-        bytes += typeof cell === 'string' || typeof cell === 'object' ? Buffer.byteLength(String(cell)) + 2 : 8
+        bytes +=
+          typeof cell === 'string' || typeof cell === 'object' ? Buffer.byteLength(String(cell)) + 2 : 8
       if (bytes > sqlResultBytesMax)
         throw new EngineError('too-large', `it returns more than ${sqlResultBytesMax / 2 ** 20} MiB`)
       const row = Object.fromEntries(

@@ -21,11 +21,16 @@ export class TypeCheck {
   ): Promise<T> {
     const key = `${values.map((value) => boundValue(value)[1].toString()).join()}\n${text}`
     if (this.#passed.has(key)) return await run()
-    const literal = withLiterals(text, values.length === 0 ? {} : await treeOf(connection, 'sql', text), values)
+    const literal = withLiterals(
+      text,
+      values.length === 0 ? {} : await treeOf(connection, 'sql', text),
+      values,
+    )
     const plan = await treeOf(connection, 'plan', literal)
     if (plan['error'] === true) {
       const message = String(plan['error_message'])
-      if (/\bJSON\b|^UNNEST\b/.test(message.split('\n')[0] ?? '')) throw new EngineError('invalid', message, jsonHint(advice))
+      if (/\bJSON\b|^UNNEST\b/.test(message.split('\n')[0] ?? ''))
+        throw new EngineError('invalid', message, jsonHint(advice))
       // Running it gives DuckDB's own explanation, with the statement as it was written.
       await run()
       throw new EngineError('invalid', `its types cannot be checked: ${message}`)
@@ -46,7 +51,10 @@ async function treeOf(connection: DuckDBConnection, kind: 'sql' | 'plan', text: 
     [text],
   )
   // DuckDB writes a double that is not finite as a bare word, which is not JSON.
-  const json = (result.getRows()[0]?.[0] as string).replaceAll(/(?<=[^\\]":)-?(?:NaN|Infinity)(?=[,}])/g, 'null')
+  const json = (result.getRows()[0]?.[0] as string).replaceAll(
+    /(?<=[^\\]":)-?(?:NaN|Infinity)(?=[,}])/g,
+    'null',
+  )
   return JSON.parse(json) as PlanNode
 }
 
@@ -58,7 +66,9 @@ function castLocations(nodes: readonly PlanNode[]): Set<unknown> {
 function withLiterals(text: string, tree: PlanNode, values: readonly unknown[]): string {
   const places = new Map(
     nodesIn(tree).flatMap((node) =>
-      node['class'] === 'PARAMETER' ? [[Number(node['query_location']), String(node['identifier'])] as const] : [],
+      node['class'] === 'PARAMETER'
+        ? [[Number(node['query_location']), String(node['identifier'])] as const]
+        : [],
     ),
   )
   // The locations count bytes.

@@ -52,7 +52,10 @@ function nestedValue(cell: Cell, kind: ColumnKind): DuckDBValue {
   if (typeof cell !== 'object')
     return kind === 'date' ? timestampOf(cell as number) : kind === 'integer' ? BigInt(cell) : cell
   if (isListKind(kind)) return duckdb.listValue(cell.map((item) => nestedValue(item, kind[0])))
-  const fields = Object.entries(kind).map(([field, inner], at) => [field, nestedValue(cell[at] ?? null, inner)])
+  const fields = Object.entries(kind).map(([field, inner], at) => [
+    field,
+    nestedValue(cell[at] ?? null, inner),
+  ])
   return duckdb.structValue(Object.fromEntries(fields) as Record<string, DuckDBValue>)
 }
 
@@ -72,10 +75,7 @@ export function boundValue(value: unknown): readonly [DuckDBValue, DuckDBType] {
   )
   const [type = duckdb.SQLNULL] = types
   if (items !== undefined && types.size <= 1)
-    return [
-      duckdb.listValue(items.map(([item]) => item)),
-      duckdb.LIST(type),
-    ]
+    return [duckdb.listValue(items.map(([item]) => item)), duckdb.LIST(type)]
   throw new EngineError(
     'invalid',
     'a bound value is not a string, number, boolean, bigint, date, null or a list of one of these',

@@ -1,6 +1,17 @@
 // SQL over the stored entities: the tables, a statement, and its result.
 import { useEffect, useState } from 'react'
-import { Button, client, download, Field, Form, Loaded, Notice, Page, useCommand, useSession } from '../index.ts'
+import {
+  Button,
+  client,
+  download,
+  Field,
+  Form,
+  Loaded,
+  Notice,
+  Page,
+  useCommand,
+  useSession,
+} from '../index.ts'
 import { fieldText } from '../../../commands/framework/format/field-text.ts'
 import { plainJson } from '../../../commands/framework/format/plain-json.ts'
 import { plural } from '../data/format.ts'
@@ -55,7 +66,9 @@ export default function Sql(): ReactNode {
       </Form>
       {running && (
         <Notice>
-          {tables.data?.loading?.map(({ type, loadedCount }) => `Loading ${type}: ${loadedCount} entities so far. `)}
+          {tables.data?.loading?.map(
+            ({ type, loadedCount }) => `Loading ${type}: ${loadedCount} entities so far. `,
+          )}
           The statement is running. <Button onClick={() => running.abort()}>Cancel</Button>
         </Notice>
       )}
@@ -85,13 +98,21 @@ function Result({ columns, rows }: Answer): ReactNode {
     const cellOf = (value: unknown): unknown => (typeof value === 'number' ? value : fieldText(value))
     const lines = [columns, ...rows.map((row) => columns.map((name) => cellOf(row[name])))]
     // The byte order mark makes Excel read it as UTF-8.
-    download('result.csv', stringify(lines, { bom: true, escape_formulas: true, record_delimiter: 'windows' }))
+    download(
+      'result.csv',
+      stringify(lines, { bom: true, escape_formulas: true, record_delimiter: 'windows' }),
+    )
   }
   const cut = rows.length > shownRowsMost ? `, of which ${shownRowsMost} are shown` : ''
   return (
     <TableCard
       title={`${plural(rows.length, 'row')}${cut}`}
-      actions={<><Button onClick={saveCsv}>Download CSV</Button><Button onClick={save}>Download JSON</Button></>}
+      actions={
+        <>
+          <Button onClick={saveCsv}>Download CSV</Button>
+          <Button onClick={save}>Download JSON</Button>
+        </>
+      }
       label="Result"
       rows={[...rows.slice(0, shownRowsMost).entries()]}
       rowKey={([at]) => String(at)}

@@ -6,7 +6,11 @@ import { expect, test } from 'vitest'
 import { defineEntity, startNode } from 'troupe'
 
 const contactOf = (index) =>
-  defineEntity('contact', { state: () => ({ owner: '', city: '', name: '' }), index, on: { write: (self, next) => void (self.state = next) } })
+  defineEntity('contact', {
+    state: () => ({ owner: '', city: '', name: '' }),
+    index,
+    on: { write: (self, next) => void (self.state = next) },
+  })
 
 test('only a field that is a plain copy rules the entity out', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-failed-'))
@@ -17,10 +21,17 @@ test('only a field that is a plain copy rules the entity out', async () => {
     await node.entity(before, 'c1').ask('write', { owner: 'ada', city: 'Oslo', name: 'Lin' })
     await node.entity(before, 'c2').ask('write', { owner: 'bob', city: 'Rome', name: null })
   }
-  const contact = contactOf(({ owner, city, name }) => ({ user: owner, city: city.toLowerCase(), name: name.toLowerCase() }))
+  const contact = contactOf(({ owner, city, name }) => ({
+    user: owner,
+    city: city.toLowerCase(),
+    name: name.toLowerCase(),
+  }))
   await using node = await startNode({ data, threads: 0, log: false })
   const keysOf = (where) =>
-    node.query(contact, { where }).then(({ rows }) => rows.map(({ key }) => key), ({ code }) => code)
+    node.query(contact, { where }).then(
+      ({ rows }) => rows.map(({ key }) => key),
+      ({ code }) => code,
+    )
   for (let round = 0; round < 3; round++) {
     expect(await keysOf({ user: 'ada' })).toEqual(['c1'])
     expect(await keysOf({ user: { in: ['ada', 'cy'] }, name: 'lin' })).toEqual(['c1'])

@@ -25,13 +25,26 @@ afterEach(() => {
 const tempFolder = () => mkdtempDisposableSync(join(tmpdir(), 'troupe-sql-'))
 
 async function start(data: string, definition: any = doc) {
-  const node: any = await startNode({ apps: [defineApp({ name: 'docs', entities: [definition] })], data, threads: 0, log: false })
+  const node: any = await startNode({
+    apps: [defineApp({ name: 'docs', entities: [definition] })],
+    data,
+    threads: 0,
+    log: false,
+  })
   const select = async (caller: string, text: string, ...values: unknown[]) => {
     const asker = { kind: 'read', caller }
-    return (await node.sql.run({ text, values, definitions: [compiled(definition)], rowsMax: 10, asker })).rows
+    return (await node.sql.run({ text, values, definitions: [compiled(definition)], rowsMax: 10, asker }))
+      .rows
   }
   const write = (key: string, fields: object) => node.entity(definition, key).ask('set', fields)
-  const loaded = () => node.sql.run({ text: 'select count(*) from doc', values: [], definitions: [compiled(definition)], rowsMax: 1, asker: { kind: 'operator' } })
+  const loaded = () =>
+    node.sql.run({
+      text: 'select count(*) from doc',
+      values: [],
+      definitions: [compiled(definition)],
+      rowsMax: 1,
+      asker: { kind: 'operator' },
+    })
   return { node, select, write, loaded, [Symbol.asyncDispose]: () => node.stop() }
 }
 
@@ -42,29 +55,36 @@ const withEvents = (columns?: object) =>
     events: { set: (own: object, fields: object) => void Object.assign(own, fields) },
     on: { set: (self: any, fields: object) => self.persist('set', fields) },
   } as any)
-const withState = (columns?: object) => defineEntity('doc', { state, ...(columns && { columns }), on: { set } } as any)
+const withState = (columns?: object) =>
+  defineEntity('doc', { state, ...(columns && { columns }), on: { set } } as any)
 
-test.each([withState, withEvents])('only a change that makes a field unfit is refused: %#', async (define) => {
-  using data = tempFolder()
-  {
-    await using before = await start(data.path, define())
-    await before.write('old', { due: new Date(NaN) })
-  }
-  const declared = define({ n: 'integer' })
-  await using after = await start(data.path, declared)
-  const refused = { code: 'state-unfit' }
-  await after.write('old', { n: 1 })
-  await expect(after.write('old', { n: 1.5 })).rejects.toMatchObject(refused)
-  await after.write('old', { due: new Date(5) })
-  await expect(after.write('old', { due: new Date(NaN) })).rejects.toMatchObject(refused)
-  const inTransaction = after.node.transact(['new', 'old'].map((key) => after.node.entity(declared, key)), async (one, other) => {
-    await one.ask('set', { n: 7 })
-    await other.ask('set', { text: 7 })
-  })
-  await expect(inTransaction).rejects.toMatchObject(refused)
-  await after.loaded()
-  expect(await after.select('ada', 'from doc')).toEqual([{ _key: 'old', n: 1, text: '', due: new Date(5) }])
-})
+test.each([withState, withEvents])(
+  'only a change that makes a field unfit is refused: %#',
+  async (define) => {
+    using data = tempFolder()
+    {
+      await using before = await start(data.path, define())
+      await before.write('old', { due: new Date(NaN) })
+    }
+    const declared = define({ n: 'integer' })
+    await using after = await start(data.path, declared)
+    const refused = { code: 'state-unfit' }
+    await after.write('old', { n: 1 })
+    await expect(after.write('old', { n: 1.5 })).rejects.toMatchObject(refused)
+    await after.write('old', { due: new Date(5) })
+    await expect(after.write('old', { due: new Date(NaN) })).rejects.toMatchObject(refused)
+    const inTransaction = after.node.transact(
+      ['new', 'old'].map((key) => after.node.entity(declared, key)),
+      async (one, other) => {
+        await one.ask('set', { n: 7 })
+        await other.ask('set', { text: 7 })
+      },
+    )
+    await expect(inTransaction).rejects.toMatchObject(refused)
+    await after.loaded()
+    expect(await after.select('ada', 'from doc')).toEqual([{ _key: 'old', n: 1, text: '', due: new Date(5) }])
+  },
+)
 
 test('an erasure loads nothing again, and the next refresh frees its rows', async () => {
   using data = tempFolder()
@@ -108,33 +128,51 @@ test("a caller's slow statements fill only its own queue", async () => {
 test('callers take turns', async () => {
   const turns = new StatementTurns({ all: 1, perCaller: 1 })
   const [order, { signal }] = [[] as string[], new AbortController()]
-  await Promise.all([...'aaaabbc'].map((caller) => turns.take(caller, signal, async () => order.push(caller))))
+  await Promise.all(
+    [...'aaaabbc'].map((caller) => turns.take(caller, signal, async () => order.push(caller))),
+  )
   expect(order.join('')).toBe('aabcaba')
 })
 
 const children = () =>
-  readdirSync('/proc/self/task').flatMap((task) => readFileSync(`/proc/self/task/${task}/children`, 'utf8').split(' ').filter(Boolean))
+  readdirSync('/proc/self/task').flatMap((task) =>
+    readFileSync(`/proc/self/task/${task}/children`, 'utf8').split(' ').filter(Boolean),
+  )
 
-test.skipIf(process.platform !== 'linux').each(['SIGSTOP', 'SIGKILL'])('after %s, a new engine loads by itself', async (signal) => {
-  using data = tempFolder()
-  const others = children()
-  await using service = await start(data.path)
-  await service.write('a', { n: 1 })
-  await service.loaded()
-  const load = vi.spyOn(TypeCopy.prototype, 'load')
-  const [engine, ...more] = children().filter((pid) => !others.includes(pid))
-  expect(more).toEqual([])
-  process.kill(Number(engine), signal)
-  if (signal === 'SIGSTOP') await expect(service.select('ada', 'select 1')).rejects.toMatchObject({ code: 'query-timeout' })
-  await expect.poll(() => load.mock.settledResults.map(({ type }) => type), { timeout: 60_000 }).toEqual(['fulfilled'])
-  expect(await service.select('ada', 'select n from doc')).toEqual([{ n: 1 }])
-})
+test.skipIf(process.platform !== 'linux').each(['SIGSTOP', 'SIGKILL'])(
+  'after %s, a new engine loads by itself',
+  async (signal) => {
+    using data = tempFolder()
+    const others = children()
+    await using service = await start(data.path)
+    await service.write('a', { n: 1 })
+    await service.loaded()
+    const load = vi.spyOn(TypeCopy.prototype, 'load')
+    const [engine, ...more] = children().filter((pid) => !others.includes(pid))
+    expect(more).toEqual([])
+    process.kill(Number(engine), signal)
+    if (signal === 'SIGSTOP')
+      await expect(service.select('ada', 'select 1')).rejects.toMatchObject({ code: 'query-timeout' })
+    await expect
+      .poll(() => load.mock.settledResults.map(({ type }) => type), { timeout: 60_000 })
+      .toEqual(['fulfilled'])
+    expect(await service.select('ada', 'select n from doc')).toEqual([{ n: 1 }])
+  },
+)
 
 test('a statement that waits for a slot sees the tables as they were when it was sent', async () => {
   const engine = await openEngine(100, () => {})
   const send = (method: any, input: unknown) => engine.respond({ id: 0, method, input })
   const run = (number: number, text: string) =>
-    send('run', { number, text, values: [], tables: ['t'], rowsMax: 9, asker: { kind: 'operator' }, limits: { waitMs: 60_000, runMs: 60_000 } })
+    send('run', {
+      number,
+      text,
+      values: [],
+      tables: ['t'],
+      rowsMax: 9,
+      asker: { kind: 'operator' },
+      limits: { waitMs: 60_000, runMs: 60_000 },
+    })
   await send('define', [{ name: 't', columns: [['_key', 'string']], advice: [] }])
   await send('apply', [{ table: 't', replaced: [], cells: ['old'] }])
   const [blocking, waiting] = [run(1, slow.replace('$1', '1')), run(2, 'from t')]

@@ -11,7 +11,22 @@ type Kind = 'string' | 'number' | 'integer' | 'boolean' | 'bigint' | 'date'
 type Shape = 'plain' | 'optional' | 'nested' | 'deep' | 'list' | 'set' | 'nested list'
 
 const pools: Record<Kind, readonly any[]> = {
-  string: ['ann', 'joanna', '17', '9', '120', 'over', 'overdue', '', 'a"b', "o'n", 'a\0b', '\uFEFFann', 'ë', 'null'],
+  string: [
+    'ann',
+    'joanna',
+    '17',
+    '9',
+    '120',
+    'over',
+    'overdue',
+    '',
+    'a"b',
+    "o'n",
+    'a\0b',
+    '\uFEFFann',
+    'ë',
+    'null',
+  ],
   number: [90, 350, 1200, 9, 0.5, 100.25, -3, 0],
   integer: [7, 30, 34, 37, 45, 120, 0, 2 ** 40],
   boolean: [true, false],
@@ -47,7 +62,8 @@ const where = (condition: string, holds: (value: any, probe: any) => boolean, on
   (rows, probe) => present(rows).flatMap(({ key, value }) => (holds(value, probe) ? [key] : [])),
   only,
 ]
-const distinct = (values: any[]) => values.filter((one, at) => values.findIndex((other) => isSame(one, other)) === at)
+const distinct = (values: any[]) =>
+  values.filter((one, at) => values.findIndex((other) => isSame(one, other)) === at)
 
 const valueQuestions: Question[] = [
   where('@ = ?', isSame),
@@ -58,20 +74,62 @@ const valueQuestions: Question[] = [
   where("@ like 'over%'", (value) => value.startsWith('over'), ['string']),
   where('@ // 10 = 3', (value) => Math.trunc(value / 10) === 3, ['integer']),
   where('@ is not null', () => true),
-  where('_key in (select _key from (select _key, @ as x from thing) where x <= ?)', (value, probe) => value <= probe),
+  where(
+    '_key in (select _key from (select _key, @ as x from thing) where x <= ?)',
+    (value, probe) => value <= probe,
+  ),
   ['select max(@) as v from thing', (rows) => [sorted(rows).at(-1)?.value ?? null]],
-  ['with c as (select @ as x from thing) select min(x) as v from c', (rows) => [sorted(rows)[0]?.value ?? null]],
-  ['select _key as v from thing order by @ nulls last, _key', (rows) => [...sorted(rows), ...rows.filter(({ value }) => value === null)].map(({ key }) => key)],
+  [
+    'with c as (select @ as x from thing) select min(x) as v from c',
+    (rows) => [sorted(rows)[0]?.value ?? null],
+  ],
+  [
+    'select _key as v from thing order by @ nulls last, _key',
+    (rows) => [...sorted(rows), ...rows.filter(({ value }) => value === null)].map(({ key }) => key),
+  ],
   ['select count(@) as v from thing', (rows) => [present(rows).length]],
-  ['select count(*) as v from (select @ as x from thing) where x is null', (rows) => [rows.length - present(rows).length]],
-  ['select count(distinct @) as v from thing', (rows) => [distinct(present(rows).map(({ value }) => value)).length]],
-  ['select count_if(@ = ?) as v from thing', (rows, probe) => [rows.filter(({ value }) => isSame(value, probe)).length]],
-  ['select @ = ? as v from thing where @ = ? group by @ = ?', (rows, probe) => (rows.some(({ value }) => isSame(value, probe)) ? [true] : [])],
-  ['select rank() over (order by @ nulls last) as v from thing order by _key', (rows) => rows.map(({ value }) => 1 + present(rows).filter((other) => value === null || other.value < value).length)],
-  ['select count(*) as v from thing a join thing b on a.@ < b.@', (rows) => [present(rows).flatMap((a) => present(rows).filter((b) => a.value < b.value)).length]],
-  ["select 'INV-' || @ as v from thing order by _key", (rows) => rows.map(({ value }) => (value === null ? null : `INV-${value}`)), ['string', 'integer', 'bigint']],
-  ['select coalesce(sum(@), 0)::double as v from thing', (rows) => [present(rows).reduce((sum, { value }) => sum + value, 0)], ['number', 'integer']],
-  ['select length(@) as v from thing order by _key', (rows) => rows.map(({ value }) => value?.length ?? null), ['string']],
+  [
+    'select count(*) as v from (select @ as x from thing) where x is null',
+    (rows) => [rows.length - present(rows).length],
+  ],
+  [
+    'select count(distinct @) as v from thing',
+    (rows) => [distinct(present(rows).map(({ value }) => value)).length],
+  ],
+  [
+    'select count_if(@ = ?) as v from thing',
+    (rows, probe) => [rows.filter(({ value }) => isSame(value, probe)).length],
+  ],
+  [
+    'select @ = ? as v from thing where @ = ? group by @ = ?',
+    (rows, probe) => (rows.some(({ value }) => isSame(value, probe)) ? [true] : []),
+  ],
+  [
+    'select rank() over (order by @ nulls last) as v from thing order by _key',
+    (rows) =>
+      rows.map(
+        ({ value }) => 1 + present(rows).filter((other) => value === null || other.value < value).length,
+      ),
+  ],
+  [
+    'select count(*) as v from thing a join thing b on a.@ < b.@',
+    (rows) => [present(rows).flatMap((a) => present(rows).filter((b) => a.value < b.value)).length],
+  ],
+  [
+    "select 'INV-' || @ as v from thing order by _key",
+    (rows) => rows.map(({ value }) => (value === null ? null : `INV-${value}`)),
+    ['string', 'integer', 'bigint'],
+  ],
+  [
+    'select coalesce(sum(@), 0)::double as v from thing',
+    (rows) => [present(rows).reduce((sum, { value }) => sum + value, 0)],
+    ['number', 'integer'],
+  ],
+  [
+    'select length(@) as v from thing order by _key',
+    (rows) => rows.map(({ value }) => value?.length ?? null),
+    ['string'],
+  ],
 ]
 const has = (list: any[], probe: any) => list.some((item) => isSame(item, probe))
 const listQuestions: Question[] = [
@@ -80,9 +138,14 @@ const listQuestions: Question[] = [
   where('contains(@, ?)', has),
   where('? = any(@)', has),
   where('@[1] = ?', (list, probe) => list.length > 0 && isSame(list[0], probe)),
-  where('exists (from unnest(@) as u(item) where item > ?)', (list, probe) => list.some((item) => item > probe)),
+  where('exists (from unnest(@) as u(item) where item > ?)', (list, probe) =>
+    list.some((item) => item > probe),
+  ),
   ['select len(@) as v from thing order by _key', (rows) => rows.map(({ value }) => value?.length ?? null)],
-  ['select list_max(@) as v from thing order by _key', (rows) => rows.map(({ value }) => value?.toSorted(compare).at(-1) ?? null)],
+  [
+    'select list_max(@) as v from thing order by _key',
+    (rows) => rows.map(({ value }) => value?.toSorted(compare).at(-1) ?? null),
+  ],
 ]
 
 const statement = defineRead({
@@ -93,12 +156,20 @@ const statement = defineRead({
 })
 
 async function nodeWith(spec: object, states: Record<string, object>) {
-  const thing = defineEntity('thing', { ...spec, on: { set: (self: any, state: object) => void (self.state = state) } } as any) as any
-  const node = await startTestNode({ apps: [defineApp({ name: 'things', entities: [thing], commands: [statement] })] })
+  const thing = defineEntity('thing', {
+    ...spec,
+    on: { set: (self: any, state: object) => void (self.state = state) },
+  } as any) as any
+  const node = await startTestNode({
+    apps: [defineApp({ name: 'things', entities: [thing], commands: [statement] })],
+  })
   for (const [key, state] of Object.entries(states)) await (node.entity(thing, key) as any).ask('set', state)
   const select = async (text: string, value?: unknown) => {
     const parts = text.split('?')
-    const rows = await (node.apps as any).call('statement', { parts, values: parts.slice(1).map(() => value) })
+    const rows = await (node.apps as any).call('statement', {
+      parts,
+      values: parts.slice(1).map(() => value),
+    })
     return rows.map(({ v }) => v)
   }
   return { select, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
@@ -107,11 +178,24 @@ async function nodeWith(spec: object, states: Record<string, object>) {
 function fieldOf(r: Dice, shape: Shape, kind: Kind, isDeclared: boolean) {
   const { wrap, isList } = shapes[shape]
   const pick = () => pools[kind][r(pools[kind].length)]
-  const valueOf = () => (shape !== 'plain' && r(5) === 0 ? null : isList ? Array.from({ length: r(4) }, pick) : pick())
-  const values = Array.from({ length: 7 }, valueOf).map((value) => (shape === 'set' && value ? [...new Set(value)] : value))
+  const valueOf = () =>
+    shape !== 'plain' && r(5) === 0 ? null : isList ? Array.from({ length: r(4) }, pick) : pick()
+  const values = Array.from({ length: 7 }, valueOf).map((value) =>
+    shape === 'set' && value ? [...new Set(value)] : value,
+  )
   const stored = (value: any) => wrap(shape === 'set' && value ? new Set(value) : value)
   const initial = stored(shape === 'optional' ? null : isList ? [] : pools[kind][0])
-  return { name: `${shape.replace(' ', '_')}_${kind}`, shape, kind, isDeclared, values, stored, initial, pick, column: wrap(isList ? [kind] : kind) }
+  return {
+    name: `${shape.replace(' ', '_')}_${kind}`,
+    shape,
+    kind,
+    isDeclared,
+    values,
+    stored,
+    initial,
+    pick,
+    column: wrap(isList ? [kind] : kind),
+  }
 }
 
 const seed = Number(process.env['TEST_SEED'] ?? 1)
@@ -120,11 +204,17 @@ const tenths = Number(process.env['TEST_RUNS'] ?? 2)
 
 test.each([true, false])('statements agree with JavaScript, with declared fields: %s', async (isDeclared) => {
   const r = dice(seed)
-  const fields = (Object.keys(shapes) as Shape[]).flatMap((shape) => kinds.map((kind) => fieldOf(r, shape, kind, isDeclared)))
+  const fields = (Object.keys(shapes) as Shape[]).flatMap((shape) =>
+    kinds.map((kind) => fieldOf(r, shape, kind, isDeclared)),
+  )
   const keys = ['a', 'b', 'c', 'd', 'e', 'f', '\uFEFFa']
-  const byName = (valueOf: (field: (typeof fields)[number]) => unknown) => Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))
+  const byName = (valueOf: (field: (typeof fields)[number]) => unknown) =>
+    Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))
   await using node = await nodeWith(
-    { state: () => structuredClone(byName(({ initial }) => initial)), columns: isDeclared ? byName(({ column }) => column) : {} },
+    {
+      state: () => structuredClone(byName(({ initial }) => initial)),
+      columns: isDeclared ? byName(({ column }) => column) : {},
+    },
     Object.fromEntries(keys.map((key, at) => [key, byName(({ stored, values }) => stored(values[at]))])),
   )
   const wrong: unknown[] = []
@@ -133,7 +223,10 @@ test.each([true, false])('statements agree with JavaScript, with declared fields
     for (const [template, answer, only] of shapes[shape].isList ? listQuestions : valueQuestions) {
       if (only?.includes(kind) === false || r(10) >= tenths) continue
       const [text, probe] = [template.replaceAll('@', name + shapes[shape].path), pick()]
-      const expected = answer(keys.map((key, at) => ({ key, value: values[at] })), probe)
+      const expected = answer(
+        keys.map((key, at) => ({ key, value: values[at] })),
+        probe,
+      )
       try {
         expect(await node.select(text, probe)).toEqual(expected)
         answered++
@@ -150,7 +243,10 @@ test('an undeclared value can be selected, tested for null, cast and passed to J
   const due = new Date('2026-01-31')
   await using node = await nodeWith(
     { state: () => ({ bid: null, meta: {}, tags: [], n: 0 }) },
-    { a: { bid: 90, meta: { due, id: 5n }, tags: ['x', 'y'], n: 1 }, b: { bid: null, meta: { due: undefined }, tags: [], n: 2 } },
+    {
+      a: { bid: 90, meta: { due, id: 5n }, tags: ['x', 'y'], n: 1 },
+      b: { bid: null, meta: { due: undefined }, tags: [], n: 2 },
+    },
   )
   const answers: [string, unknown[]][] = [
     ['select bid as v from thing order by _key', [90, null]],
@@ -160,7 +256,7 @@ test('an undeclared value can be selected, tested for null, cast and passed to J
     ["select _key as v from thing where 'x' in tags::varchar[]", ['a']],
     ['select json_array_length(tags) as v from thing order by _key', [2, 0]],
     ["select e.value ->> '$' as v from thing, json_each(tags) e order by 1", ['x', 'y']],
-    ["select (select count(*) from json_each(t.tags)) as v from thing t order by _key", [2, 0]],
+    ['select (select count(*) from json_each(t.tags)) as v from thing t order by _key', [2, 0]],
     ["select meta ->> 'due' as v from thing order by _key", [due.toISOString(), null]],
     ["select _key as v from thing where (meta ->> 'due') < '2026-02'", ['a']],
     ["select json_extract_string(meta, 'id') as v from thing where _key = 'a'", ['5']],
@@ -171,13 +267,21 @@ test('an undeclared value can be selected, tested for null, cast and passed to J
     ['select list(bid order by n) as v from thing', [[90, null]]],
   ]
   for (const [text, expected] of answers) expect([text, await node.select(text)]).toEqual([text, expected])
-  for (const text of ['select 1 from thing where bid::varchar = 9::varchar', 'select distinct bid from thing', 'select 1 from thing group by bid'])
-    await expect(node.select(text)).rejects.toMatchObject({ hint: expect.stringContaining(`columns: { bid: 'string' } in "thing"`) })
+  for (const text of [
+    'select 1 from thing where bid::varchar = 9::varchar',
+    'select distinct bid from thing',
+    'select 1 from thing group by bid',
+  ])
+    await expect(node.select(text)).rejects.toMatchObject({
+      hint: expect.stringContaining(`columns: { bid: 'string' } in "thing"`),
+    })
 })
 
 test('an empty bound list works for every kind', async () => {
   const state = Object.fromEntries(kinds.map((kind) => [`a_${kind}`, pools[kind][0]]))
   await using node = await nodeWith({ state: () => ({ ...state }) }, { a: { ...state, a_string: 'x' } })
   for (const column of Object.keys(state))
-    expect(await node.select(`select [${column} in ?, ${column} not in ?] as v from thing`, [])).toEqual([[false, true]])
+    expect(await node.select(`select [${column} in ?, ${column} not in ?] as v from thing`, [])).toEqual([
+      [false, true],
+    ])
 })
