@@ -6,10 +6,13 @@ import type { Rule } from './access-rules.ts'
 /** Whether a rule narrows the entities of a type for the callers of a read, and no other rule lets them query all. */
 export function isNarrowedFor(role: Role, type: string, rules: readonly Rule[]): boolean {
   const own = rules.filter(({ glob }) => glob.startsWith(`${type}/`))
-  const narrows = ({ allows, query }: Rule): boolean => allows !== undefined || typeof query === 'function'
-  const implied = ['public', ...(role === 'public' ? [] : ['user', role])]
-  if (own.some((rule) => rule.query === true && !narrows(rule) && implied.includes(rule.role))) return false
+  const implied = new Set(['public', ...(role === 'public' ? [] : ['user', role])])
+  if (own.some((rule) => rule.query === true && !narrows(rule) && implied.has(rule.role))) return false
   return own.some((rule) => narrows(rule) && (role === 'public' || role === 'user' || rule.role === role))
+}
+
+function narrows({ allows, query }: Rule): boolean {
+  return allows !== undefined || typeof query === 'function'
 }
 
 export const readScopeHint =

@@ -17,7 +17,7 @@ export async function generationOf(node: Node, name: string): Promise<number | u
 
 /** A voter is known by the account's id. A name that no account has yet stays as it is. */
 export async function voterIdOf(node: Node, name: string): Promise<string> {
-  const [user] = (await identity(node).users({ search: name })).filter((one) => isSameAccount(one.name, name))
+  const user = (await identity(node).users({ search: name })).find((one) => isSameAccount(one.name, name))
   return user === undefined || user.id === user.name ? name : user.id
 }
 

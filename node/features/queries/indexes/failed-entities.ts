@@ -78,7 +78,7 @@ function copiedFields(definition: ActorDefinition, state: State, initial: unknow
         (source === broken ? undefined : indexOf({ ...repaired, [source]: marker })) ?? {},
       ).flatMap(([field, value]) => (value === marker ? [[field, fields[field]] as const] : [])),
     )
-    return Object.fromEntries(copied) as IndexFields
+    return Object.fromEntries(copied)
   }
   return {}
 }

@@ -95,7 +95,6 @@ function Result({ columns, rows }: Answer): ReactNode {
   const save = (): void => download('result.jsonl', rows.map((row) => `${JSON.stringify(row)}\n`).join(''))
   const saveCsv = async (): Promise<void> => {
     const { stringify } = await import('csv-stringify/browser/esm/sync')
-    const cellOf = (value: unknown): unknown => (typeof value === 'number' ? value : fieldText(value))
     const lines = [columns, ...rows.map((row) => columns.map((name) => cellOf(row[name])))]
     // The byte order mark makes Excel read it as UTF-8.
     download(
@@ -123,4 +122,9 @@ function Result({ columns, rows }: Answer): ReactNode {
       }))}
     />
   )
+}
+
+/** A negative number is no formula, so it must not become text. */
+function cellOf(value: unknown): unknown {
+  return typeof value === 'number' ? value : fieldText(value)
 }

@@ -77,11 +77,12 @@ function stateTarget({ spec }: ActorDefinition): Target {
   return { kind: spec.columns as Target['kind'], initial: Object.fromEntries(initialFields(spec)) }
 }
 
+function namesIn({ kind, initial }: Target): string[] {
+  return [...new Set([initial, kind].flatMap((one) => (isPlainObject(one) ? Object.keys(one) : [])))]
+}
+
 /** A column such as `address.city` names a field of an object. The key's column need not be a field. */
 function fieldsOf({ columns }: FlatTable, definition: ActorDefinition, keyAt: number): Field[] {
-  const namesIn = ({ kind, initial }: Target): string[] => [
-    ...new Set([initial, kind].flatMap((one) => (isPlainObject(one) ? Object.keys(one) : []))),
-  ]
   const seen = new Set<string>()
   return columns.flatMap((column, at) => {
     let target: Target | undefined = stateTarget(definition)
@@ -149,13 +150,7 @@ function notationOf(table: FlatTable, fields: readonly Field[]): Notation {
         !/\d[.,/-]\d/.test(typeof cell === 'string' ? cell : (JSON.stringify(cell) ?? ''))
       )
         continue
-      const values = new Map<Notation, unknown>()
-      for (const notation of possible)
-        try {
-          values.set(notation, valueOf(table, row, field, notation))
-        } catch (error) {
-          if (values.size === 0 && notation === possible.at(-1)) throw error
-        }
+      const values = readingsOf(possible, (notation) => valueOf(table, row, field, notation))
       possible = [...values.keys()]
       const differ = (doubt: (typeof doubts)[number]): boolean => differIn(doubt.values, possible)
       doubts = doubts.filter(differ)
@@ -176,4 +171,16 @@ function notationOf(table: FlatTable, fields: readonly Field[]): Notation {
 
 function differIn(values: ReadonlyMap<Notation, unknown>, possible: readonly Notation[]): boolean {
   return possible.some((one) => !isDeepStrictEqual(values.get(one), values.get(possible[0] as Notation)))
+}
+
+/** The value of a cell in each notation that can read it. @throws {Fault} if none can */
+function readingsOf(possible: readonly Notation[], read: (notation: Notation) => unknown): Map<Notation, unknown> {
+  const values = new Map<Notation, unknown>()
+  for (const notation of possible)
+    try {
+      values.set(notation, read(notation))
+    } catch (error) {
+      if (values.size === 0 && notation === possible.at(-1)) throw error
+    }
+  return values
 }

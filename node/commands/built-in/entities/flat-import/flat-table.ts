@@ -40,8 +40,7 @@ export function readTable(text: string, key: string): FlatTable {
   return /^\s*(\{\s*"|\[\s*[{\]])/.test(text) ? readJson(text) : readCsv(text, key)
 }
 
-function readJson(text: string): FlatTable {
-  const parse = (json: string, line?: number): unknown => {
+function parse(json: string, line?: number): unknown {
     try {
       const value: unknown = JSON.parse(json)
       const rounding = roundingIn(json)
@@ -55,6 +54,8 @@ function readJson(text: string): FlatTable {
       )
     }
   }
+
+function readJson(text: string): FlatTable {
   const records = text.trimStart().startsWith('[')
     ? (parse(text) as unknown[]).map((record, at) => ({ line: at + 1, record }))
     : text

@@ -33,8 +33,8 @@ export function targetIn({ kind, initial }: Target, field: string): Target | und
   )
   if (kinds?.has(field) !== true && defaults?.has(field) !== true) return undefined
   // `false` leaves a field out of SQL, and says nothing of its kind.
-  return {
-    kind: (kinds?.get(field) as ColumnKind | false | undefined) || undefined,
+  const declared = kinds?.get(field) as ColumnKind | false | undefined
+  return { kind: declared === false ? undefined : declared,
     initial: defaults?.get(field),
   }
 }

@@ -165,7 +165,7 @@ test('ends a watch and a socket when their session is deleted', async () => {
 test('gives a user nothing of the Troupe account with the same name', async () => {
   const url = await mounted(plainServer())
   const password = 'a long and unusual phrase'
-  await service.node.apps.call('user create', { name: 'ada', password })
+  await service.node.apps.call('user create', { name: 'ada', id: 'ada', password })
   using owner = connect(service.url)
   await owner.login('ada', password)
   await owner.call('token create', { name: 'laptop' })
