@@ -51,10 +51,7 @@ async function treeOf(connection: DuckDBConnection, kind: 'sql' | 'plan', text: 
     [text],
   )
   // DuckDB writes a double that is not finite as a bare word, which is not JSON.
-  const json = String(result.getRows()[0]?.[0]).replaceAll(
-    /(?<=[^\\]":)-?(?:NaN|Infinity)(?=[,}])/g,
-    'null',
-  )
+  const json = String(result.getRows()[0]?.[0]).replaceAll(/(?<=[^\\]":)-?(?:NaN|Infinity)(?=[,}])/g, 'null')
   return JSON.parse(json) as PlanNode
 }
 

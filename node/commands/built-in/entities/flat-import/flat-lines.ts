@@ -57,7 +57,6 @@ export async function flatLines(
     )
   const fields = fieldsOf(table, definition, keyAt)
   const notation = notationOf(table, fields)
-  const { version } = definition
   function* lines(): Generator<ReadLine> {
     for (const [index, row] of table.rows.entries()) {
       const given = row.cells[keyAt]
@@ -66,7 +65,7 @@ export async function flatLines(
       const state = {}
       for (const field of fields) place(state, field, valueOf(table, row, field, notation), definition)
       const end = Math.floor((file.bytes * (index + 1)) / table.rows.length)
-      const line = JSON.stringify({ key: String(given), version, state: toExactJson(state) })
+      const line = JSON.stringify({ key: String(given), state: toExactJson(state) })
       yield { text: line, number: row.line, crc: '', end, isEnded: true }
     }
   }
@@ -174,7 +173,10 @@ function differIn(values: ReadonlyMap<Notation, unknown>, possible: readonly Not
 }
 
 /** The value of a cell in each notation that can read it. @throws {Fault} if none can */
-function readingsOf(possible: readonly Notation[], read: (notation: Notation) => unknown): Map<Notation, unknown> {
+function readingsOf(
+  possible: readonly Notation[],
+  read: (notation: Notation) => unknown,
+): Map<Notation, unknown> {
   const values = new Map<Notation, unknown>()
   for (const notation of possible)
     try {

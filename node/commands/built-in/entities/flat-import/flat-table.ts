@@ -41,19 +41,19 @@ export function readTable(text: string, key: string): FlatTable {
 }
 
 function parse(json: string, line?: number): unknown {
-    try {
-      const value: unknown = JSON.parse(json)
-      const rounding = roundingIn(json)
-      if (rounding !== undefined) throw new TypeError(rounding)
-      return value
-    } catch (error) {
-      throw fileRefused(
-        describeThrown(error).message,
-        'Give a JSON array of records, or one record on each line.',
-        line,
-      )
-    }
+  try {
+    const value: unknown = JSON.parse(json)
+    const rounding = roundingIn(json)
+    if (rounding !== undefined) throw new TypeError(rounding)
+    return value
+  } catch (error) {
+    throw fileRefused(
+      describeThrown(error).message,
+      'Give a JSON array of records, or one record on each line.',
+      line,
+    )
   }
+}
 
 function readJson(text: string): FlatTable {
   const records = text.trimStart().startsWith('[')

@@ -34,9 +34,7 @@ export function targetIn({ kind, initial }: Target, field: string): Target | und
   if (kinds?.has(field) !== true && defaults?.has(field) !== true) return undefined
   // `false` leaves a field out of SQL, and says nothing of its kind.
   const declared = kinds?.get(field) as ColumnKind | false | undefined
-  return { kind: declared === false ? undefined : declared,
-    initial: defaults?.get(field),
-  }
+  return { kind: declared === false ? undefined : declared, initial: defaults?.get(field) }
 }
 
 function kindOf({ kind, initial }: Target): ColumnKind | undefined {
