@@ -52,7 +52,7 @@ function nestedValue(cell: Cell, kind: ColumnKind): DuckDBValue {
   if (typeof cell !== 'object')
     return kind === 'date' ? timestampOf(cell as number) : kind === 'integer' ? BigInt(cell) : cell
   if (isListKind(kind)) return duckdb.listValue(cell.map((item) => nestedValue(item, kind[0])))
-  const fields = Object.entries<ColumnKind>(kind).map(([field, inner], at) => [
+  const fields = Object.entries(kind as Readonly<Record<string, ColumnKind>>).map(([field, inner], at) => [
     field,
     nestedValue(cell[at] ?? null, inner),
   ])
