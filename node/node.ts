@@ -26,7 +26,7 @@ import { ReminderPoller } from './hosting/entities/reminder-poller.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { checkThreadOptions, threadCount } from './hosting/threads/thread-options.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
-import { lazyAdmin } from './commands/node-admin.ts'
+import { lazyAdmin, preloadedAdmin } from './commands/node-admin.ts'
 import { MainServices } from './features/handler-api/main-services.ts'
 import {
   readStandalonePlace,
@@ -36,14 +36,16 @@ import {
 import { nodeAccessOf } from '../runtime/durable/self-node.ts'
 import { ownerOf } from './cluster/commit-feed/committed-records.ts'
 import { brokenRetryMs } from './features/patterns/code-id.ts'
-import { DeletedKeySweep } from './hosting/entities/deleted-key-sweep.ts'
+import { DeletedKeySweep } from './hosting/entities/sweeps/deleted-key-sweep.ts'
 import { WorkHold } from './features/work-hold.ts'
 import { hostCodec } from './journal/host-codec.ts'
 import { addSystemResources } from './platform/resources/system-resources.ts'
 import type { LeakRecovery } from './hosting/thread-recovery/leak-recovery.ts'
 import { LazySql } from './features/sql/index.ts'
 import { liveCall } from './features/live-views/live-call.ts'
-import { ReplacedStateSweep } from './hosting/entities/replaced-state-sweep.ts'
+import { ReplacedStateSweep } from './hosting/entities/sweeps/replaced-state-sweep.ts'
+import { ListedTypes } from './hosting/entities/listed-types.ts'
+import { RevivalSweep } from './hosting/entities/sweeps/revival-sweep.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -63,7 +65,6 @@ import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
 import type { LocalRef } from '../runtime/messaging/ref.ts'
 import type { Cluster } from './cluster/cluster.ts'
-import type { ListedTypes } from './hosting/entities/listed-types.ts'
 import type { EntityOptions } from './hosting/entities/entity-options.ts'
 import type { NodeAudit } from './hosting/threads/message-counters.ts'
 import type { EventOptions, EventStream } from './features/projections/event-stream.ts'
@@ -96,7 +97,7 @@ export class Node implements AsyncDisposable {
   readonly operator: Operator = new Operator()
   /** Statistics and operator actions for the whole cluster. */
   readonly admin: NodeAdmin = lazyAdmin(async () =>
-    (await import('./commands/create-admin.ts')).createAdmin(this),
+    (preloadedAdmin.createAdmin ?? (await import('./commands/create-admin.ts')).createAdmin)(this as never),
   )
   /** The node's apps and their commands. */
   readonly apps: Apps
@@ -120,6 +121,7 @@ export class Node implements AsyncDisposable {
   stopTimeoutMs: number | undefined
   /** Only a service with lasting storage has it. @internal */
   listedTypes: ListedTypes | undefined
+  #revivals: RevivalSweep | undefined
   /** Undefined in a test node, which has no heap monitor. @internal */
   leaks: LeakRecovery | undefined
   /** Set by the option `holdWork`. @internal */
@@ -211,6 +213,7 @@ export class Node implements AsyncDisposable {
       early,
       stuck: this.entityManager.stuck,
       sweeps: durability && [
+        (this.#revivals = new RevivalSweep({ host, journal, isEntity })),
         new DeletedKeySweep({ host, durability, isEntity, warn: (message) => this.#warn(message) }),
         new ReplacedStateSweep({
           host,
@@ -338,6 +341,13 @@ export class Node implements AsyncDisposable {
     return this.workHold?.isHolding === true
   }
 
+  /** Call it before the apps start. After `listedTypes.enforce`, the node refuses a durable type that no app lists. @internal */
+  requireListedTypes(): void {
+    this.listedTypes = new ListedTypes(this.definitions, (names) =>
+      this.coordinator?.notifyWorkers('listed-types', names),
+    )
+  }
+
   /** Call it once the apps have loaded, and before any actor runs. @internal */
   async upgradeJournal(): Promise<void> {
     const { formatLevel } = this.#contracts
@@ -439,6 +449,13 @@ export class Node implements AsyncDisposable {
   /** Attaches the cluster service, which is closed when the node stops. `live` saves a later import. @internal */
   enter(cluster: Cluster, live?: typeof liveServerOf): void {
     this.#cluster = cluster
+    const revive = (): void => {
+      this.#revivals?.restart()
+      this.reminderPoller?.pollNow()
+    }
+    cluster.councilClient.directory.watch(({ type }) => {
+      if (type === 'member-ended') revive()
+    }, revive)
     this.stopTimeoutMs ??= stopTimeoutMsDefault
     cluster.shardHandoff.taskWaitMs = () => this.stopTimeoutMs
     this.queries.serve(cluster)

@@ -8,7 +8,6 @@ import { SystemClock } from './platform/system/system-clock.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './hosting/system-heap.ts'
 import { compiled } from '../runtime/definitions/definition.ts'
-import { ListedTypes } from './hosting/entities/listed-types.ts'
 import { loadedApps } from './apps/app.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
 import { leakRecoveryOf } from './node-leaks.ts'
@@ -97,10 +96,7 @@ export async function openNode(
       onStopping,
     },
   )
-  if (requiresListing)
-    node.listedTypes = new ListedTypes(node.definitions, (names) =>
-      node.coordinator?.notifyWorkers('listed-types', names),
-    )
+  if (requiresListing) node.requireListedTypes()
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
   const leaks = (node.leaks = leakRecoveryOf(node, monitor, clock))

@@ -15,7 +15,7 @@ import { NEVER_EXISTED, STOPPED } from './protocol/exit.ts'
 import { checkPayload, localRef, lookupRef, refAt, refOf } from './messaging/ref.ts'
 import { spawnAndWait, spawnNow } from './lifecycle/spawn.ts'
 import { stashCurrent, unstashAll } from './messaging/stash.ts'
-import { cancelDurableTimer, startDurableTimer } from './durable/timers/durable-timer.ts'
+import { cancelDurableTimer, startDurableTimer, refuseReservedKey } from './durable/timers/durable-timer.ts'
 import { cancelTimer, checkTimer, startTimer } from './handlers/actor-timer.ts'
 import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchRemote } from './messaging/watches.ts'
 import { observation, untraced } from './cell/observer.ts'
@@ -28,7 +28,7 @@ import { nodeAccessOf } from './durable/self-node.ts'
 import { completeReply, deferReply, forwardMessage } from './handlers/replies.ts'
 import { subscribe, unsubscribe } from './handlers/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './handlers/tasks.ts'
-import { placeOfTimer } from './durable/timers/entity-timer.ts'
+import { placeOfTimer, isInStartHook } from './durable/timers/entity-timer.ts'
 import { noteEntityType } from './durable/keys/handler-asks.ts'
 import { uuidOf } from './durable/keys/digest.ts'
 import { strictReply } from './messaging/delivered-value.ts'
@@ -175,6 +175,10 @@ export class ActorSelf implements Self {
 
   #startTask(run: TaskBody, options: TaskOptions): string {
     const cell = alive(this, this.#cell)
+    // Such a task continues stored work.
+    const isHeld =
+      cell.definition.isDurable && isInStartHook(cell) && cell.host.heldWork?.holdsNew(cell) === true
+    if (isHeld) return options.key ?? randomId(cell.host.random)
     if (!cell.definition.hasOutputGate) return startTask(cell, run, options)
     const { key = randomId(cell.host.random), context } = options
     const own = { ...options, key, context: cell.definition.isAtomic ? copyData(context) : context }
@@ -398,6 +402,7 @@ export class ActorSelf implements Self {
     const cell = alive(this, this.#cell)
     // Any timer may replace a durable one.
     if (cell.definition.isDurable) checkWritable(cell, 'start a timer')
+    if (cell.definition.isDurable) refuseReservedKey(cell, message.key)
     const { host } = cell
     message = untraced(message)
     if (cell.definition.isAtomic) message = copyData(message)

@@ -47,6 +47,8 @@ export interface DeviceOptions extends SyncOptions {
    * ISO dates and whole numbers are compared; for any other notation, the file that was saved later wins.
    */
   readonly stamps?: readonly string[] | undefined
+  /** Does not sync until `sync.resume` is called, as on a node that holds its work. @internal */
+  readonly holdsSync?: boolean
   /** Receives background failures. Default `process.emitWarning`. */
   readonly warn?: (message: string) => void
 }
@@ -150,7 +152,7 @@ export async function startDevice(
   chat.inbox.request()
   const sync = new Sync(log, roster, replicator)
   // Local work never waits for the network.
-  if (!sync.isPaused) sync.resume().catch(report)
+  if (!sync.isPaused && options.holdsSync !== true) sync.resume().catch(report)
 
   const resources = opening.move()
   const close = (): Promise<void> => resources.disposeAsync()

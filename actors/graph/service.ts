@@ -163,7 +163,13 @@ export class GraphService {
     const catalog = this.#catalog
     let journal: GraphJournal | undefined
     const name = config.name ?? (cluster.isStandalone ? undefined : node.name)
-    const options = { ...config, name, embedder: createEmbedder(config.embedder), warn }
+    const options = {
+      ...config,
+      name,
+      embedder: createEmbedder(config.embedder),
+      warn,
+      holdsSync: node.isHoldingWork,
+    }
     const device = await startDevice(
       dataDir,
       master,

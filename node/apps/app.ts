@@ -21,6 +21,7 @@ import type { RootOptions } from '../node-options.ts'
 import type { AuditEvent, AuditIntent, AuthProvider, Caller, RoleSpec } from '../commands/framework/access.ts'
 import type { AppCommand } from './app-command.ts'
 import type { AppContext } from './app-context.ts'
+import type { CronJob } from '../features/patterns/cron.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -87,6 +88,12 @@ export interface AppWeb {
   readonly contentSecurityPolicy?: Readonly<Record<string, readonly string[]>>
 }
 
+export interface DeclaredSchedule extends CronJob {
+  /** Made by `defineCron`. */
+  readonly definition: AnyDefinition
+  readonly key: string
+}
+
 /** `C` is the validated configuration, and `S` the result of `start`. */
 export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Lower-case letters, digits and dashes. */
@@ -101,6 +108,11 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly singletons?: Readonly<Record<string, AnyDefinition | RootDeclaration>>
   /** Roots that run on every node, at `KEY/NODE`. */
   readonly perNode?: Readonly<Record<string, AnyDefinition | RootDeclaration>>
+  /**
+   * Cron jobs that each start sets. One takes over a stored schedule with its key, and ends once no running node
+   * declares it. Each `definition` must be among the `entities`.
+   */
+  readonly schedules?: readonly DeclaredSchedule[]
   readonly config?: D
   readonly roles?: Readonly<Record<string, RoleSpec>>
   /** Denies messages from untrusted nodes until the app sets or deletes the message filter of its own name. */
@@ -173,6 +185,7 @@ const specKeys: readonly string[] = [
   'actors',
   'entities',
   'singletons',
+  'schedules',
   'perNode',
   'access',
   'config',

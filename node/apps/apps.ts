@@ -27,6 +27,9 @@ import { isReadOnly } from '../commands/framework/signature.ts'
 import { changeRefused } from '../features/work-hold.ts'
 import type { CommandMetadata } from '../commands/framework/signature.ts'
 import { isCron } from '../features/patterns/cron.ts'
+import { AppSchedules } from './app-schedules.ts'
+import { CallClaims } from './call-claims.ts'
+import { formatLevels } from '../../runtime/contracts/format-level.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { ExposureProblem } from './exposure-check.ts'
 import type { Log } from '../../runtime/definitions/actor.ts'
@@ -68,6 +71,7 @@ export class Apps {
   readonly #sharedSettings: { readonly clusterKey?: string }
   readonly #settings: SettingsTable
   readonly #running = new Map<string, RunningApp & { readonly controller: AbortController }>()
+  readonly #schedules = new Map<string, AppSchedules>()
   #starting: Promise<void> = Promise.resolve()
   #isStopped = false
   #temporaryDir: string | undefined
@@ -209,6 +213,11 @@ export class Apps {
     // An app may still be added later, so this is no reason to refuse.
     for (const { name, problem } of misspelledApps(this.#options.config ?? {}, loadedApps(definitions)))
       logOf(this.#node, 'apps').warn(`The setting "${name}" has no effect: ${problem}`)
+  }
+
+  /** The paths of the schedules that an app's `start` has set in an earlier release, and no longer sets. @internal */
+  leftOverSchedules(): string[] {
+    return [...this.#schedules.values()].flatMap(({ leftOver }) => leftOver)
   }
 
   /** Starts the loaded apps that are not running yet, each after those it requires. */
@@ -385,7 +394,12 @@ export class Apps {
             !this.access.hasRole(call.caller, 'operate')
           )
             throw changeRefused()
-          return runAsCaller(call, command.answers === 'stream', () =>
+          const { idempotencyKey: key, caller } = call
+          const claims =
+            key === undefined || this.#node.formatLevel < formatLevels.keyedCalls
+              ? undefined
+              : new CallClaims(this.#node, { command: command.name, caller: caller.id, key, input })
+          return runAsCaller(call, { isStream: command.answers === 'stream', claims }, () =>
             runCounted(this.#node.runtime.host, command, input, {
               ...call,
               app: context,
@@ -395,10 +409,11 @@ export class Apps {
         },
       })
     const { cluster } = this.#node
+    const schedules = new AppSchedules(app, context)
     if (cluster !== undefined) cluster.startingApps++
     try {
       await startRoots(app, context)
-      Object.assign(context, { state: await spec.start?.(context) })
+      Object.assign(context, { state: await schedules.start(() => spec.start?.(context)) })
       if (spec.auth !== undefined) this.access.provider = await spec.auth(context)
     } catch (error) {
       controller.abort()
@@ -416,6 +431,8 @@ export class Apps {
       controller.signal.addEventListener('abort', remove)
     }
     this.#running.set(name, { spec, context, controller })
+    this.#schedules.set(name, schedules)
+    void schedules.reconcile()
     this.rules.push(...app.rules)
     // The node was stopped while this app was starting.
     if (this.#isStopped) await this.stop()

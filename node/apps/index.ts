@@ -21,7 +21,7 @@ export type {
   Roles,
   RoleSpec,
 } from '../commands/framework/access.ts'
-export type { App, AppMetric, AppPage, AppSpec, AppWeb, ConfigOf } from './app.ts'
+export type { App, AppMetric, AppPage, AppSpec, AppWeb, ConfigOf, DeclaredSchedule } from './app.ts'
 export type { AppCommand, AppCommandContext, CliCommand } from './app-command.ts'
 export type { CliContext } from '../commands/framework/offline-context.ts'
 export type { AppContext, AppJournal } from './app-context.ts'

@@ -4,10 +4,11 @@ import { derivedKeys } from '../../runtime/durable/keys/derived-keys.ts'
 import { system } from '../commands/framework/access.ts'
 import type { Errand } from '../../runtime/cell/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
+import type { CallClaims } from './call-claims.ts'
 
 export async function runAsCaller(
   { caller, idempotencyKey }: { readonly caller: Caller; readonly idempotencyKey?: string | undefined },
-  isStream: boolean,
+  { isStream, claims }: { readonly isStream: boolean; readonly claims?: CallClaims | undefined },
   run: () => unknown,
 ): Promise<unknown> {
   const { traceparent, tracestate, baggage } = contextErrand()?.metadata ?? {}
@@ -20,12 +21,16 @@ export async function runAsCaller(
     idempotencyKey,
     // A command that another one calls is repeated with it.
     nextKey: idempotencyKey === undefined ? contextErrand()?.nextKey : derivedKeys(idempotencyKey),
+    keyedCall: idempotencyKey === undefined ? contextErrand()?.keyedCall : claims,
   }
   if (isStream) return readWithin(errand, (await withErrand(errand, run)) as AsyncIterable<unknown>)
   try {
-    return await withErrand(errand, run)
+    const result = await withErrand(errand, run)
+    // A tell that was refused must not be reported as done.
+    if (claims !== undefined) await claims.settled()
+    return result
   } finally {
-    errand.metadata = errand.nextKey = undefined
+    errand.metadata = errand.nextKey = errand.keyedCall = undefined
   }
 }
 
@@ -40,6 +45,6 @@ async function* readWithin(errand: Errand, records: AsyncIterable<unknown>): Asy
     }
   } finally {
     await withErrand(errand, () => iterator.return?.())
-    errand.metadata = errand.nextKey = undefined
+    errand.metadata = errand.nextKey = errand.keyedCall = undefined
   }
 }

@@ -132,3 +132,6 @@ export function lazyAdmin(load: () => Promise<NodeAdmin>): NodeAdmin {
     drain: async (...args) => (await admin()).drain(...args),
   }
 }
+
+/** A simulation sets `createAdmin`, because even the import of a loaded module takes real time. */
+export const preloadedAdmin: { createAdmin?: (node: never) => NodeAdmin } = {}

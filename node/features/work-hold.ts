@@ -1,7 +1,5 @@
 // The main thread's part of a node that holds its stored work. `HeldWork` has the rules for actors.
 import { storedDeliveryState } from '../../runtime/durable/state/replay.ts'
-import { isSystemTimer } from '../../runtime/durable/timers/durable-timer.ts'
-import { isTransactionTimer } from '../../runtime/protocol/transaction-messages.ts'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { HeldWork } from '../../runtime/durable/held-work.ts'
 import type { Host } from '../../runtime/cell/cell.ts'
@@ -58,7 +56,7 @@ export class WorkHold {
     if (this.#resting.has(path)) return
     this.#resting.add(path)
     const stored = await this.#storedWork(path).catch(() => undefined)
-    const isNeeded = stored?.timers.values().some(isTransactionTimer)
+    const isNeeded = stored && stored.internalOf('transaction').length > 0
     if (isNeeded !== false) this.#resting.delete(path)
     if (isNeeded === true) wake()
   }
@@ -85,7 +83,7 @@ export class WorkHold {
       const page = (await this.#host.durability?.journal.wakes(Infinity, pageSize, after)) ?? []
       for (const { id } of page) {
         const stored = this.#isElsewhere(id) ? undefined : await this.#storedWork(id)
-        const timers = [...(stored?.timers.values() ?? [])].filter((timer) => !isSystemTimer(timer))
+        const timers = [...(stored?.timers.values() ?? [])]
         counts.timers += timers.length
         counts.dueTimers += timers.filter(({ dueMs }) => dueMs <= nowMs).length
         counts.messages += stored?.unackedCount ?? 0

@@ -84,7 +84,7 @@ export async function entityDetails(node: Node, path: string): Promise<EntityDet
       const { name, payload } = unwrapped(sent)
       return { name, payload, to: sent.to, dueMs: null }
     })
-  const connections = [...deliveryState.timers.values()].flatMap((timer) => {
+  const connections = deliveryState.internalOf('connection').flatMap((timer) => {
     const member = memberOf(timer)
     if (member === undefined || hasEnded(member)) return []
     const { id, caller, isRaw, link, status } = member

@@ -193,7 +193,8 @@ function checkReadable(row: readonly unknown[], attempt: string): void {
 function timerRow(timer: TimerChange): unknown[] {
   if (timer.name === undefined) return [timer.key]
   const { key, name, payload, dueMs, periodMs, catchUp } = timer
-  return [key, name, payload, dueMs, periodMs ?? null, catchUp]
+  const row = [key, name, payload, dueMs, periodMs ?? null, catchUp]
+  return timer.isGuarded === true ? [...row, true] : row
 }
 
 function letterRow({ to, number, name, payload }: ReliableMessage): unknown[] {

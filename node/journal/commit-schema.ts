@@ -92,7 +92,10 @@ function sharedOf(row: Row): readonly [number, number] {
 function timerOf(row: Row): TimerChange {
   const key = textOf(row[0], 'the key of a timer')
   if (row.length === 1) return { key }
-  check(row.length === 6, 'a timer has a key, a name, a payload, its times and how it catches up')
+  check(
+    row.length === 6 || (row.length === 7 && row[6] === true),
+    'a timer has a key, a name, a payload, its times and how it catches up',
+  )
   const periodMs = row[4] === null ? undefined : timeOf(row[4], 'the period of a timer')
   return {
     key,
@@ -101,6 +104,7 @@ function timerOf(row: Row): TimerChange {
     dueMs: timeOf(row[3], 'the time of a timer'),
     periodMs,
     catchUp: catchUpOf(row[5]),
+    ...(row.length === 7 && { isGuarded: true as const }),
   }
 }
 

@@ -19,6 +19,8 @@ export interface Owner {
   readonly step?: string
   /** Set within a workflow step. */
   readonly nextKey?: NextKey
+  /** Set within a workflow step, which releases such a key at its end. Until then, the key does not expire. */
+  keyUsed?(path: string, once: { readonly key: string; readonly name: string; readonly caller: string }): void
   /** Set for the body of a workflow, which must do the same at each replay. */
   readonly isReplayed?: boolean
   /** The clock of an actor's thread, from which a simulation supplies dates and timers. */
@@ -27,6 +29,17 @@ export interface Owner {
   rejected(reason: unknown): void
   /** Called for an exception that a callback has thrown. Returns whether the thread can continue. */
   threw?(error: unknown): boolean
+}
+
+/** Keeps the repeat of a command from changing other entities than its earlier attempts have. */
+export interface KeyedCall {
+  /**
+   * @param change the entities and the message, if that can change them
+   * @returns what the message must wait for, if anything; it rejects with `key-reused`
+   */
+  before(
+    change: { readonly paths: readonly string[]; readonly name: string } | undefined,
+  ): Promise<void> | undefined
 }
 
 /** Work outside any actor that is done for somebody, such as a command. */
@@ -38,6 +51,9 @@ export interface Errand {
   keyedEntities?: Set<string>
   /** Set while a command runs whose request has a key. */
   nextKey?: NextKey | undefined
+  keyedCall?: KeyedCall | undefined
+  /** Set while an app starts. */
+  onAsk?: ((path: string, name: string) => void) | undefined
   /** Set while it may not send anything. Returns what to throw. */
   refuse?: (() => Error) | undefined
 }

@@ -13,6 +13,8 @@ export type TimerChange =
       readonly dueMs: number
       readonly periodMs: number | undefined
       readonly catchUp: CatchUp
+      /** Set from format level 11: a periodic timer with another payload needs a key to replace it, or to be replaced. */
+      readonly isGuarded?: true
     }
   | { readonly key: string; readonly name?: undefined }
 

@@ -14,6 +14,10 @@ export const formatLevels = {
   importedTimers: 11,
   /** Login names that differ from ids, the stored kind of ids, and the accepted OpenID providers. */
   userIds: 11,
+  guardedTimers: 11,
+  guardedRuns: 11,
+  keyedCalls: 11,
+  managedSchedules: 11,
 } as const
 
 /** Logged once for data that was last used with a release before 0.9.0, whose defaults may have differed. */

@@ -105,6 +105,10 @@ export interface AskOptions extends DeadlineOptions, MessageOptions {
   readonly retry?: boolean | RetryOptions | undefined
   /** The key that `retry` makes, here or in a client. @internal */
   readonly retryKey?: string | undefined
+  /** That key does not expire until it is released. @internal */
+  readonly keepsRetryKey?: boolean | undefined
+  /** See `OnceMessage`. @internal */
+  readonly reportsNoChange?: boolean | undefined
   /** Runs as the reply is given, before a later message can change the state in it. May throw a Fault. @internal */
   readonly convertReply?: ((reply: unknown) => unknown) | undefined
 }

@@ -1,6 +1,10 @@
 // Delivery state rebuilt from commits: durable timers, unacknowledged messages, deduplication marks and recent idempotency keys.
 import { RecentKeys } from './keys/recent-keys.ts'
+import { internalKindOf } from './timers/internal-kinds.ts'
+import { preparedTimer } from '../protocol/transaction-messages.ts'
 import type { Commit, ReliableMessage, TimerChange } from '../contracts/commit.ts'
+import type { InternalKind } from './timers/internal-kinds.ts'
+import type { Prepared } from '../protocol/transaction-messages.ts'
 
 /** An active durable timer. */
 export type DurableTimer = Extract<TimerChange, { readonly name: string }>
@@ -21,14 +25,43 @@ export class DeliveryState {
   sender: string | undefined = undefined
   // Allocated lazily: most actors need none, and five empty maps would dominate their memory.
   #timers: Map<string, DurableTimer> | undefined = undefined
+  #internal: Map<string, DurableTimer> | undefined = undefined
   #unacked: Map<string, ReliableMessage[]> | undefined = undefined
   #lastNumbers: Map<string, number> | undefined = undefined
   #handled: Map<string, Handled> | undefined = undefined
   keys: RecentKeys | undefined = undefined
   #unackedCount = 0
 
+  /** The app's timers. */
   get timers(): ReadonlyMap<string, DurableTimer> {
     return this.#timers ?? nothing
+  }
+
+  /** Troupe's own records, which are stored as timers. No key is in both maps. */
+  get internal(): ReadonlyMap<string, DurableTimer> {
+    return this.#internal ?? nothing
+  }
+
+  /** Of both maps. */
+  get timerCount(): number {
+    return this.timers.size + this.internal.size
+  }
+
+  allTimers(): DurableTimer[] {
+    return [...this.timers.values(), ...this.internal.values()]
+  }
+
+  timerAt(key: string): DurableTimer | undefined {
+    return this.#timers?.get(key) ?? this.#internal?.get(key)
+  }
+
+  internalOf(kind: InternalKind): DurableTimer[] {
+    return [...this.internal.values()].filter((record) => internalKindOf(record) === kind)
+  }
+
+  /** The change of a transaction that waits for its decision. */
+  get prepared(): Prepared | undefined {
+    return this.#internal?.get(preparedTimer)?.payload as Prepared | undefined
   }
 
   /** Unacknowledged messages by receiver, in sequence order. */
@@ -48,7 +81,7 @@ export class DeliveryState {
   get isEmpty(): boolean {
     return (
       this.sender === undefined &&
-      this.timers.size === 0 &&
+      this.timerCount === 0 &&
       this.lastNumbers.size === 0 &&
       this.handled.size === 0 &&
       this.keys === undefined
@@ -86,13 +119,13 @@ export class DeliveryState {
 
   clear(): void {
     this.sender = undefined
-    this.#timers = this.#unacked = this.#lastNumbers = this.#handled = this.keys = undefined
+    this.#timers = this.#internal = this.#unacked = this.#lastNumbers = this.#handled = this.keys = undefined
     this.#unackedCount = 0
   }
 
   /** Unix time at which the actor must be active after these commits: 0 for now, Infinity for never. */
   wakeMsAfter(commits: readonly Commit[]): number {
-    if (commits.length === 0 && this.timers.size === 0 && this.unacked.size === 0) return Infinity
+    if (commits.length === 0 && this.timerCount === 0 && this.unacked.size === 0) return Infinity
     if (commits.some(({ sent }) => sent !== undefined && sent.length > 0)) return 0
     if (this.unacked.size > 0) {
       const arrived = new Map(commits.flatMap((commit) => commit.arrived ?? []))
@@ -104,7 +137,7 @@ export class DeliveryState {
       for (const timer of timers) changed.set(timer.key, timer.name === undefined ? Infinity : timer.dueMs)
     let wakeMs = Infinity
     for (const dueMs of changed.values()) wakeMs = Math.min(wakeMs, dueMs)
-    for (const { key, dueMs } of this.timers.values()) if (dueMs < wakeMs && !changed.has(key)) wakeMs = dueMs
+    for (const { key, dueMs } of this.allTimers()) if (dueMs < wakeMs && !changed.has(key)) wakeMs = dueMs
     return wakeMs
   }
 
@@ -113,10 +146,7 @@ export class DeliveryState {
   }
 
   apply(commit: Commit): void {
-    for (const timer of commit.timers ?? []) {
-      if (timer.name === undefined) this.#timers?.delete(timer.key)
-      else (this.#timers ??= new Map()).set(timer.key, timer)
-    }
+    for (const timer of commit.timers ?? []) this.#changeTimer(timer)
     if (commit.sender !== undefined) this.sender = commit.sender
     for (const message of commit.sent ?? []) this.#send(message)
     for (const [to, upTo] of commit.arrived ?? []) this.#arrived(to, upTo)
@@ -129,12 +159,21 @@ export class DeliveryState {
     if (this.isEmpty) return {}
     return {
       ...(this.sender === undefined ? {} : { sender: this.sender }),
-      timers: [...this.timers.values()],
+      timers: this.allTimers(),
       sent: [...this.unacked.values()].flat(),
       arrived: this.#arrivals(),
       handled: [...this.handled].map(([from, { sender, upTo }]) => [from, sender, upTo] as const),
       replies: this.keys?.capture() ?? [],
     }
+  }
+
+  #changeTimer(timer: TimerChange): void {
+    const isInternal = timer.name !== undefined && internalKindOf(timer) !== undefined
+    if (timer.name === undefined || isInternal) this.#timers?.delete(timer.key)
+    if (!isInternal) this.#internal?.delete(timer.key)
+    if (timer.name === undefined) return
+    if (isInternal) (this.#internal ??= new Map()).set(timer.key, timer)
+    else (this.#timers ??= new Map()).set(timer.key, timer)
   }
 
   #mark([from, sender, upTo]: NonNullable<Commit['handled']>[number]): void {

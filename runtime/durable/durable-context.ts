@@ -111,6 +111,7 @@ export interface AtomicContext {
   /** The message in progress, with the asks that its handler has made. */
   readonly open:
     | {
+        readonly envelope: Envelope
         readonly asks: { store(durable: DurableContext, error: unknown): Promise<void> } | undefined
         readonly described: readonly VolatileEffect[] | undefined
         hasUsedResources: boolean
@@ -120,6 +121,7 @@ export interface AtomicContext {
     | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */
   readonly mayRead: boolean
+  readonly revival: { noteTimer(key: string): void; checkMark(): void }
   /** Its definition has `creates`, and it has not been created. */
   readonly isMissing: boolean
   /** Call before a handler if there is `creates`. @returns whether the message creates the entity @throws {Fault} `entity-unknown` `entity-exists` */

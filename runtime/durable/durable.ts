@@ -5,15 +5,15 @@ import { OutputGate } from '../messaging/output-gate.ts'
 import { Outbox } from './reliable/outbox.ts'
 import { findSharedObjects } from './state/shared-objects.ts'
 import { StoredState } from './state/stored-state.ts'
-import { isHeldTimer, isSystemTimer } from './timers/durable-timer.ts'
+import { isHeldTimer } from './timers/durable-timer.ts'
 import { Reminders } from './timers/reminders.ts'
 import { ActorWrites } from './writes/actor-writes.ts'
 import { CommitLog } from './writes/commit-log.ts'
 import { GatedWrites } from './writes/gated-writes.ts'
 import { StuckWork } from './reliable/stuck-work.ts'
-import { isConnectionTimer } from '../protocol/room-messages.ts'
 import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
 import { checkStorable, storedValuesMost } from './state/storable.ts'
+import { internalKindOf } from './timers/internal-kinds.ts'
 import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Commit, JournalEvent } from '../contracts/commit.ts'
@@ -53,7 +53,7 @@ export class Durable implements DurableContext, LogOwner {
       this.#mode = this.atomic = new Atomic(cell, this.stored, this.gate, captured.replacedBy)
     else this.#mode = new GatedWrites(cell, this.stored, this.gate)
     // A release may have removed `connections` while some were stored.
-    if (cell.definition.isRoom || (isAtomic && deliveryState.timers.values().some(isConnectionTimer)))
+    if (cell.definition.isRoom || (isAtomic && deliveryState.internalOf('connection').length > 0))
       this.room = cell.host.services?.openRoom(cell as never, this as never) as RoomContext | undefined
     if (captured.transient !== undefined) this.room?.adoptTransient(captured.transient)
   }
@@ -110,16 +110,19 @@ export class Durable implements DurableContext, LogOwner {
   get #hasOnlyHeldWork(): boolean {
     const cell = this.#cell
     const { heldWork, clock } = cell.host
-    const { timers, unacked } = this.deliveryState
+    const { unacked } = this.deliveryState
     const mayLeave = (timer: DurableTimer): boolean =>
-      isHeldTimer(cell, timer) || (isSystemTimer(timer) && timer.dueMs > clock.wall())
-    return timers.values().every(mayLeave) && unacked.keys().every((to) => heldWork?.holdsMessages(cell, to))
+      isHeldTimer(cell, timer) || (internalKindOf(timer) !== undefined && timer.dueMs > clock.wall())
+    return (
+      this.deliveryState.allTimers().every(mayLeave) &&
+      unacked.keys().every((to) => heldWork?.holdsMessages(cell, to))
+    )
   }
 
   start(): void {
     if (!this.isQuiet) void this.stuck.adopt()
     if (this.deliveryState.unacked.size > 0) this.outbox.start()
-    if (this.deliveryState.timers.size > 0) this.reminders.arm()
+    if (this.deliveryState.timerCount > 0) this.reminders.arm()
     this.room?.start()
   }
 

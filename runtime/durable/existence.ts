@@ -1,7 +1,6 @@
 // Decides whether an entity whose definition has `creates` exists, and whether it may be created again.
 import { Fault } from '../faults/fault.ts'
 import { parseCall } from '../protocol/call-message.ts'
-import { isSystemTimer } from './timers/durable-timer.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Envelope } from '../protocol/envelope.ts'
 import type { ActorDefinition } from '../definitions/definition.ts'
@@ -26,7 +25,7 @@ export function isMissing(
   if (creates === undefined || hasData !== false) return false
   const isRemoved = (key: string): boolean =>
     ahead.some(({ timers = [] }) => timers.some((change) => change.key === key && change.name === undefined))
-  return deliveryState.timers.values().every((timer) => isSystemTimer(timer) || isRemoved(timer.key))
+  return deliveryState.timers.keys().every(isRemoved)
 }
 
 export function entityUnknown({

@@ -1,6 +1,6 @@
 // Recovers a durable actor from its journal or from a capture.
 import { Participant, participantOf } from './transaction/participant.ts'
-import { isTransactionTimer, transactionAborted } from '../protocol/transaction-messages.ts'
+import { transactionAborted } from '../protocol/transaction-messages.ts'
 import { invariant } from '../base/invariant.ts'
 import { noteGate } from '../messaging/gate-of.ts'
 import { Durable } from './durable.ts'
@@ -79,11 +79,7 @@ async function awaitVerdict(cell: Cell): Promise<void> {
 
 /** @throws {Fault} `definition-differs` */
 function withTransactions(cell: Cell, durable: Durable): Durable {
-  if (
-    durable.deliveryState.timers.size === 0 ||
-    !durable.deliveryState.timers.values().some(isTransactionTimer)
-  )
-    return durable
+  if (durable.deliveryState.internalOf('transaction').length === 0) return durable
   if (durable.atomic === undefined)
     throw new Fault('definition-differs', `Cannot recover "${cell.path}": it has an unfinished transaction`, {
       hint: 'Load a version that uses defineEntity.',

@@ -15,16 +15,19 @@ import {
   importName,
   releaseName,
   stuckName,
+  parseReminder,
 } from '../protocol/system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
 import { takeLetterRequest } from './reliable/letter-replay.ts'
-import { isLetterTimer, resumeLetters } from './reliable/stored-letters.ts'
+import { resumeLetters } from './reliable/stored-letters.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
-import { expireKeys, isKeyExpiry, releaseKey, stageTimedExpiry } from './keys/key-expiry.ts'
+import { expireKeys, releaseKey, stageTimedExpiry } from './keys/key-expiry.ts'
 import { convert } from './state/convert.ts'
 import { entityUnknown } from './existence.ts'
 import { importState } from './state/import-state.ts'
+import { internalKindOf } from './timers/internal-kinds.ts'
+import { revivalPing } from './timers/revival.ts'
 import type { Durable } from './durable.ts'
 import type { StuckRequest } from '../contracts/stuck.ts'
 import type { LockRequest } from '../protocol/transaction-messages.ts'
@@ -43,9 +46,7 @@ export function dispatchSystemMessage(
     case onceName:
       return receiveIdempotentAsk(cell, envelope)
     case reminderName:
-      if (durable === undefined) return 'taken'
-      if (isLetterTimer(envelope.payload)) return resumeLetters(cell, durable)
-      return isKeyExpiry(envelope.payload) ? expireKeys(cell, durable) : durable.reminders.take(envelope)
+      return durable === undefined ? 'taken' : fire(cell, durable, envelope)
     case ackName:
       // A non-durable successor at this path has nothing outstanding.
       if (durable === undefined || durable.outbox.take(envelope.payload)) return 'taken'
@@ -78,6 +79,7 @@ export function dispatchSystemMessage(
     case pingName:
       if (envelope.payload === 'keys' && durable?.atomic !== undefined)
         stageTimedExpiry(cell, durable.deliveryState.capture())
+      if (envelope.payload === revivalPing) cell.atomic?.revival.checkMark()
       if (envelope.payload === 'states') {
         void cell.atomic?.dropReplacedStates()
         if (cell.accepted === 1) cell.host.passivateSoon(cell)
@@ -92,6 +94,14 @@ export function dispatchSystemMessage(
   }
   drop(cell, envelope, 'message-unknown')
   return 'dropped'
+}
+
+/** A timer of the app, or one of Troupe's own records, is due. */
+function fire(cell: Cell, durable: Durable, envelope: Envelope): Envelope | Postponed | 'taken' | 'dropped' {
+  const record = durable.deliveryState.internal.get(parseReminder(envelope.payload)?.key ?? '')
+  const kind = record && internalKindOf(record)
+  if (kind === 'letter') return resumeLetters(cell, durable)
+  return kind === 'keys' ? expireKeys(cell, durable) : durable.reminders.take(envelope)
 }
 
 function dispatchTransaction(cell: Cell, envelope: Envelope): Envelope | Postponed | 'taken' {

@@ -39,6 +39,8 @@ import { checkPath, isPath } from '../contracts/path.ts'
 import { Operation } from '../cell/diagnostics/operations.ts'
 import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
 import { runningResource } from '../cell/resources/resource-owner.ts'
+import { copyData } from '../base/copy-data.ts'
+import { describeThrown } from '../faults/thrown.ts'
 import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from '../protocol/call-message.ts'
 import type {
@@ -53,6 +55,9 @@ import type { NextKey } from '../cell/context.ts'
 import type { Host } from '../cell/cell.ts'
 import type { Addressable } from '../protocol/envelope.ts'
 import type { Exit } from '../protocol/exit.ts'
+
+/** Nobody waits for the reply, and the message must not expire in a long mailbox. */
+const keyedTellTimeoutMs = 600_000
 
 /** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
 export class LocalRef implements Ref {
@@ -124,6 +129,8 @@ export class LocalRef implements Ref {
       return
     const { observer } = observation
     if (observer !== undefined) payload = untraced(payload)
+    if ((cause === undefined || cause.name === taskName) && this.#tellKeyed(name, payload, cause, options))
+      return
     if (
       options !== undefined ||
       host.isStrict ||
@@ -182,9 +189,10 @@ export class LocalRef implements Ref {
       payload = this.prepare('ask', name, payload)
       const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
       if (keyed !== undefined) return keyed as Promise<never>
+      if (cause === undefined) contextErrand()?.onAsk?.(this.path, name)
       const nextKey = contextKeys(cause)
-      if (nextKey !== undefined && (options?.idempotencyKey ?? options?.retryKey) === undefined)
-        options = { ...options, retryKey: nextKey(this.path, name) }
+      if (nextKey !== undefined)
+        return this.#askKeyed({ name, payload }, timeoutMs, cause, { ...options, nextKey }) as Promise<never>
       // The caller's typed ref determines the reply type.
       if (options === undefined && inheritedMetadata(cause) === undefined)
         return this.#startAsk(name, payload, timeoutMs, cause).promise as Promise<never>
@@ -192,6 +200,54 @@ export class LocalRef implements Ref {
     } catch (fault) {
       return rejected(fault)
     }
+  }
+
+  /** An ask of a command whose call has a key, or of a workflow's step. */
+  #askKeyed(
+    message: Message,
+    timeoutMs: number,
+    cause: Envelope | undefined,
+    { nextKey, ...given }: AskOptions & { readonly nextKey: NextKey },
+  ): Promise<unknown> {
+    const [{ path }, { name }] = [this, message]
+    const type = this.#host.services?.findEntityType(path)
+    const mayChange = type?.isDurable === true && type.on.handlers.get(name)?.isReadOnly !== true
+    let options: AskOptions = given
+    if ((given.idempotencyKey ?? given.retryKey) === undefined) {
+      const key = nextKey(path, name)
+      const keyUsed = cause !== undefined && mayChange && type.isAtomic ? contextOwner()?.keyUsed : undefined
+      keyUsed?.(path, { key, name, caller: headerFor(cause, given).metadata?.['caller'] ?? '' })
+      options = { ...given, retryKey: key, keepsRetryKey: keyUsed !== undefined }
+    }
+    const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
+    const claim = keyedCall?.before(mayChange ? { paths: [path], name } : undefined)
+    if (claim === undefined) return this.#askWithOptions(message, timeoutMs, cause, options)
+    // The sender may change the payload meanwhile.
+    const copy = { name, payload: copyData(message.payload) }
+    return claim.then(() => this.#askWithOptions(copy, timeoutMs, cause, options))
+  }
+
+  /** A repeated command or step must not tell an entity again, so its tell travels as an ask with a key. */
+  #tellKeyed(
+    name: string,
+    given: unknown,
+    cause: Envelope | undefined,
+    options: TellOptions | undefined,
+  ): boolean {
+    const nextKey = options?.reliable === true ? undefined : contextKeys(cause)
+    if (nextKey === undefined || this.#host.services?.findEntityType(this.path)?.isAtomic !== true)
+      return false
+    const message = { name, payload: this.prepare('tell', name, given) }
+    const { metadata, isExternal } = options ?? {}
+    this.#askKeyed(message, keyedTellTimeoutMs, cause, { metadata, isExternal, nextKey }).catch(
+      (error: unknown) =>
+        this.#host.events.log(
+          'warn',
+          { path: this.path },
+          `The tell "${name}" has failed: ${describeThrown(error).message}`,
+        ),
+    )
+    return true
   }
 
   /** Sends an ask as it is, without validation or metadata. @throws {Fault} `ask-cycle` */
@@ -357,7 +413,11 @@ export class LocalRef implements Ref {
     const message = options?.idempotencyKey === undefined ? given : this.#idempotent(given, options, cause)
     const retryKey = options?.idempotencyKey === undefined ? options?.retryKey : undefined
     // Every ask of a client comes here, and spreading several objects into one is slow.
-    const header = Object.assign(headerFor(cause, options), retryKey !== undefined && { retryKey })
+    const header = Object.assign(
+      headerFor(cause, options),
+      retryKey !== undefined && { retryKey },
+      options?.keepsRetryKey === true && { keepsRetryKey: true as const },
+    )
     const signal = options?.signal
     if (signal !== undefined)
       return askCancellably(
@@ -381,7 +441,19 @@ export class LocalRef implements Ref {
     const caller = options.metadata?.['caller'] ?? ''
     const isLasting = keepsKeys(cause)
     const round = contextOwner()?.round ?? 0
-    if (isKey(key)) return { name: onceName, payload: { key, name, payload, caller, isLasting, round } }
+    if (isKey(key))
+      return {
+        name: onceName,
+        payload: {
+          key,
+          name,
+          payload,
+          caller,
+          isLasting,
+          round,
+          ...(options.reportsNoChange === true && { reportsNoChange: true }),
+        },
+      }
     throw new Fault(
       'key-invalid',
       `Cannot ask "${this.path}" for "${name}": its idempotencyKey is not 1 to ${keyCharactersMax} printable ASCII characters`,

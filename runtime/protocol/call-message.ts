@@ -77,6 +77,8 @@ export interface CallHeader {
   readonly id?: string | undefined
   /** Equal in all attempts of an ask with `retry`. An entity takes it as the idempotency key, and other actors ignore it. */
   readonly retryKey?: string | undefined
+  /** That key does not expire until it is released. */
+  readonly keepsRetryKey?: true | undefined
   /** Set on a reliable message that creates its receiver, which refuses it if it exists. */
   readonly isCreation?: true | undefined
   /** Set if the caller reads a stream. */

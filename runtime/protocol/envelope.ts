@@ -69,7 +69,7 @@ export interface Receipt {
   /** Adds the handled mark to the next commit. */
   stage(): void
   /** Adds the reply to an entity's record, just before that is appended. */
-  stageReply?(reply: unknown): void
+  stageReply?(reply: unknown, hasEffects?: boolean): void
   /** Called instead of `stageReply` if an optional receipt's handler has answered without an effect. */
   hadNoEffect?(reply: unknown, entityHasData: boolean): void
   /** Settles with the handler's outcome once its effects are durable. */

@@ -5,9 +5,5 @@ export const roomName = '$room'
 /** The timer that wakes an entity with connections. With a connection's id appended, the key of that connection's timer. */
 export const connectionsTimer = '$connections 1'
 
-export function isConnectionTimer({ key }: { readonly key: string }): boolean {
-  return key.startsWith(connectionsTimer)
-}
-
 /** Begins the `holder` of the lock that precedes an erasure. */
 export const erasingHolder = 'erase on'

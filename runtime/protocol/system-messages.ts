@@ -63,12 +63,20 @@ export interface OnceMessage {
   readonly caller?: string
   /** The key never expires. */
   readonly isLasting?: boolean
+  /** An automatic key that does not expire until its step releases it. */
+  readonly isKept?: boolean
+  /** If the handler changes nothing, the reply is an `UnchangedReply`. */
+  readonly reportsNoChange?: boolean
   /** `Owner.round` of the sender. */
   readonly round?: number
   /** `retry` made the key, so nobody repeats it after a reply. */
   readonly isAutomatic?: boolean
   /** Only asks whether the key has had an effect. */
   readonly isProbe?: boolean
+}
+
+export interface UnchangedReply {
+  readonly $unchanged: readonly [reply: unknown]
 }
 
 export interface ReminderPayload {
@@ -130,4 +138,9 @@ function fieldsOf(payload: unknown): Readonly<Record<string, unknown>> {
 
 function isText(value: unknown): boolean {
   return typeof value === 'string' && value !== ''
+}
+
+/** The same in every attempt of one firing of a timer. */
+export function firingId({ key, dueMs }: Pick<ReminderPayload, 'key' | 'dueMs'>): string {
+  return `${reminderName} ${key} ${dueMs}`
 }

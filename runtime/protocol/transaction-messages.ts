@@ -74,10 +74,6 @@ export interface Decision {
   readonly prepared: readonly string[]
 }
 
-export function isTransactionTimer({ key }: { readonly key: string }): boolean {
-  return key.startsWith('$transaction ')
-}
-
 export function transactionInvalid(problem: string, hint: string): Fault {
   return new Fault('transaction-invalid', `Cannot run the transaction: ${problem}`, { hint })
 }

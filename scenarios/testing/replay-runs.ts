@@ -6,11 +6,11 @@ import { bodyOfWorkflow } from '../../node/features/workflows/workflow.ts'
 import { compiled } from '../../runtime/definitions/definition.ts'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../node/journal/walk.ts'
-import { replayFault } from '../../node/features/workflows/check-replay.ts'
+import { replayFault } from '../../node/features/workflows/replay/check-replay.ts'
 import { startNode } from '../../node/start-node.ts'
 import { workflowInvalid } from '../../node/features/workflows/faults.ts'
 import type { Definition } from '../../runtime/definitions/actor.ts'
-import type { History } from '../../node/features/workflows/history.ts'
+import type { History } from '../../node/features/workflows/history/history.ts'
 
 export interface ReplayedRuns {
   readonly replayed: number

@@ -104,6 +104,8 @@ export interface ClusterNodeOptions {
   readonly startBlocked?: Promise<void> | undefined
   /** The format level of the cluster that this node creates. Default: the newest. @internal */
   readonly foundingLevel?: number
+  /** Refuses a durable type that no app lists, as a service does. @internal */
+  readonly requiresListing?: boolean
   /** Called at each step of a node move that this node executes. */
   readonly failpoint?: ClusterDeps['failpoint']
 }
@@ -373,6 +375,7 @@ export class TestCluster implements AsyncDisposable {
     store,
   }: Booted): Promise<ClusterNode> {
     const hasApps = node.definitions.apps.size > 0
+    if (options.requiresListing === true) node.requireListedTypes()
     if (hasApps) await this.#appFolders.adopt(node.apps, (apps) => apps.close()).prepare()
     await node.openThreads()
     const { coordinator } = node
@@ -412,7 +415,10 @@ export class TestCluster implements AsyncDisposable {
     node.enter(cluster, liveServerOf)
     serveAdminCommands(node, cluster)
     if (hasApps) {
-      const starting = processClock.run(clock, () => node.apps.start())
+      const starting = processClock.run(clock, async () => {
+        await node.apps.start()
+        node.listedTypes?.enforce(node.entityManager.register.names)
+      })
       await (options.startBlocked === undefined ? starting : Promise.race([starting, options.startBlocked]))
       this.#starting.push(starting.catch((error: unknown) => void this.thrown.push(error)))
     }

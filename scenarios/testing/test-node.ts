@@ -225,8 +225,10 @@ export async function startTestNode(options: TestNodeOptions = {}): Promise<Test
   // Load sequentially, as startNode does, so that name conflicts are deterministic.
   node.definitions.acceptsCopies = true
   for (const file of options.load ?? []) await node.definitions.load(file)
+  if ((options.apps?.length ?? 0) > 0) node.requireListedTypes()
   await node.apps.prepare()
   if (options.threads !== undefined) await node.openThreads()
   await node.apps.start()
+  node.listedTypes?.enforce(node.entityManager.register.names)
   return node
 }

@@ -27,7 +27,7 @@ export const closedMutants: readonly Mutant[] = [
   },
   {
     name: "closed: a user reads the cause of a run's fault",
-    file: 'node/features/workflows/user-status.ts',
+    file: 'node/features/workflows/operator/user-status.ts',
     find: '? withoutCause(fault) :',
     plant: '? fault :',
     tests,

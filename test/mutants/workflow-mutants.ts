@@ -6,7 +6,7 @@ const folder = 'node/features/workflows'
 export const workflowMutants: readonly Mutant[] = [
   {
     name: 'a parent that leaves a shared child is still counted',
-    file: `${folder}/history.ts`,
+    file: `${folder}/history/history.ts`,
     find: '    history.waitingCalls.delete(call)\n',
     plant: '',
   },
@@ -18,7 +18,7 @@ export const workflowMutants: readonly Mutant[] = [
   },
   {
     name: 'a parent that joins a child is not counted',
-    file: `${folder}/waiting-parents.ts`,
+    file: `${folder}/children/waiting-parents.ts`,
     find: '  return isActive(history) && !waitingCallsOf(history).has(call)',
     plant: '  return false',
     // It matters only for the first seconds of a wait, which the trees do not judge.
@@ -32,13 +32,13 @@ export const workflowMutants: readonly Mutant[] = [
   },
   {
     name: 'a child never reports its end',
-    file: `${folder}/parent-reports.ts`,
+    file: `${folder}/children/parent-reports.ts`,
     find: '  for (const parent of parents.slice(0, count))\n',
     plant: '  for (const parent of parents.slice(0, 0))\n',
   },
   {
     name: 'a cancelled child is compensated by its parent too',
-    file: `${folder}/compensation.ts`,
+    file: `${folder}/replay/compensation.ts`,
     find: "if ((step.status === 'failed' || isKept) &&",
     plant: "if (((step.status === 'failed' && request.isChild !== true) || isKept) &&",
   },

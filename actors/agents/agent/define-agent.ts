@@ -178,6 +178,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       logBug: (tool: string, error: unknown) =>
         self.log.error(`The tool "${tool}" threw ${error instanceof Error ? error.stack : inspect(error)}`),
       digest: isTurn ? digest : undefined,
+      unknownCalls: self.state.unknownCalls && { ...self.state.unknownCalls },
       earlier: turns.slice((digest?.turns ?? 0) - (archive?.turns ?? 0), turns.findIndex(isUnfinished)),
       memory: next.task.usesMemory === false ? [] : [...self.state.memory],
     }

@@ -50,6 +50,8 @@ export interface AgentState {
   readonly tasks: Map<string, Entry>
   readonly memory: AgentNote[]
   digest?: Digest
+  /** The idempotency keys of the tool calls whose outcome is unknown, by a digest of the tool and its input. */
+  unknownCalls?: Record<string, string>
   /** The turns that have left the state. They are in the `archived` events. */
   archive?: { readonly turns: number; readonly spentUsd: number }
   /** The fingerprints of their ids and prompts, by which a repeat is recognized. */
@@ -103,6 +105,8 @@ export interface Digest {
 }
 
 export interface Step {
+  /** A call of a tool has an unknown outcome. Without a key, it now has a known one. */
+  readonly unknownCall?: { readonly signature: string; readonly idempotencyKey?: string }
   readonly message: ChatMessage
   readonly costUsd: number
   readonly isTruncated?: boolean
@@ -269,9 +273,13 @@ export function agentEvents(memoryMax: number) {
           digest,
           details,
           inputs = [],
+          unknownCall,
         },
         state,
       ) => {
+        if (unknownCall?.idempotencyKey !== undefined)
+          (state.unknownCalls ??= {})[unknownCall.signature] = unknownCall.idempotencyKey
+        else if (unknownCall) Reflect.deleteProperty(state.unknownCalls ?? {}, unknownCall.signature)
         if (digest) state.digest = digest
         if (task.isTurn && state.digest) run.shortenedTurns = state.digest.turns
         const position = run.transcript.length

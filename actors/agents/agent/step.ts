@@ -1,4 +1,5 @@
 // Performs the next step of a task, which follows from its transcript: a pending tool call, or else a model call.
+import { hash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { chat } from 'troupe/gateway'
@@ -33,6 +34,7 @@ export type Progress =
   | { readonly file: AgentFilePart }
 
 interface StepInput extends RequestInput {
+  readonly unknownCalls?: Readonly<Record<string, string>> | undefined
   readonly address: { agent: string; key: string }
   readonly uploads: UploadCache
   logBug(tool: string, error: unknown): void
@@ -62,6 +64,21 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
   )
 }
 
+/** Equal for two calls of one tool with the same input, in whatever order its fields are written. */
+function callSignature({ function: { name, arguments: json } }: ToolCall): string {
+  const sorted = (_: string, value: unknown): unknown =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      : value
+  let input = json
+  try {
+    input = JSON.stringify(JSON.parse(json), sorted)
+  } catch {
+    // The call itself reports invalid arguments.
+  }
+  return hash('sha256', `${name} ${input}`, 'base64url')
+}
+
 async function callTool(input: StepInput, context: ToolContext, call: ToolCall): Promise<Step | Pause> {
   const { task, run, toolbox } = input
   const first = approvalId(task.id, run.transcript.length)
@@ -88,17 +105,28 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
     )
   const parent = { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
   const showsValues = task.isTurn
+  const signature = callSignature(call)
+  // If the model repeats a call whose outcome is unknown, the tool can recognize it.
+  const idempotencyKey = input.unknownCalls?.[signature] ?? context.idempotencyKey
   using values = new PreliminaryWriter((preliminary) => input.report({ changes: [], preliminary }))
   const output = await callingTask.run(parent, () =>
-    toolbox.call(call, context, {
-      isApproved: decision !== undefined,
-      hasBegun: run.hasBegun === true,
-      onBug: (error) => input.logBug(tool, error),
-      ...(showsValues && { onValue: (value: unknown) => values.add(value) }),
-      begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
-    }),
+    toolbox.call(
+      call,
+      { ...context, idempotencyKey },
+      {
+        isChild: child !== undefined,
+        isApproved: decision !== undefined,
+        hasBegun: run.hasBegun === true,
+        onBug: (error) => input.logBug(tool, error),
+        ...(showsValues && { onValue: (value: unknown) => values.add(value) }),
+        begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
+      },
+    ),
   )
   if (typeof output === 'object') {
+    const isUnknown = output.details.outcome === 'error' && output.text.endsWith(unknownEffect)
+    if (isUnknown) return { ...resultOf(output), unknownCall: { signature, idempotencyKey } }
+    if (idempotencyKey !== context.idempotencyKey) return { ...resultOf(output), unknownCall: { signature } }
     if (child === undefined || output.details.outcome === 'error') return resultOf(output)
     const result = await runChild(child, (JSON.parse(json) as { prompt: string }).prompt, input, context)
     return 'cause' in result ? result : resultOf(result.output, result.costUsd)

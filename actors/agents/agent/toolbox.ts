@@ -24,6 +24,8 @@ interface Permit {
   readonly isApproved: boolean
   /** An earlier attempt under this approval has no known outcome. */
   readonly hasBegun: boolean
+  /** The tool stands for another agent, which handles a repeated call once. */
+  readonly isChild?: boolean
   begin(): Promise<void>
   /** Gets what the tool's own code has thrown, unless that is a fault. */
   onBug(error: unknown): void
@@ -81,10 +83,11 @@ export class Toolbox {
     const { isApproved } = permit
     const entry = tools.get(name)
     const isIdempotent = entry?.tool.isIdempotent === true
-    if (isApproved && !isIdempotent) {
-      if (permit.hasBegun) return 'uncertain'
-      await permit.begin()
-    }
+    const runsOnce = !isIdempotent && permit.isChild !== true
+    if (runsOnce && permit.hasBegun)
+      return isApproved ? 'uncertain' : ToolOutput.error(`the call was interrupted. ${unknownEffect}`)
+    if (runsOnce && isApproved) await permit.begin()
+    let isBeginning = false
     try {
       if (entry === undefined)
         throw new Error(`the tool "${name}" is not permitted; use: ${[...tools.keys()].join(', ')}`)
@@ -94,6 +97,9 @@ export class Toolbox {
       const ask = (signal: AbortSignal) =>
         typeof rule === 'function' ? rule(input, { ...context, signal }) : rule
       if (!isApproved && (await withTimeout(toolTimeoutMs, ask, context.signal))) return 'unapproved'
+      isBeginning = true
+      if (runsOnce && !isApproved) await permit.begin()
+      isBeginning = false
       const run = async (signal: AbortSignal): Promise<unknown> => {
         try {
           const given = { ...context, signal }
@@ -121,6 +127,7 @@ export class Toolbox {
     } catch (error) {
       // An interrupted call has no result.
       context.signal.throwIfAborted()
+      if (isBeginning) throw error
       const isUnknown = Fault.is(error) && error.outcome === 'unknown'
       if (Fault.is(error) && error.code === 'tool-unavailable' && (isIdempotent || !isUnknown)) throw error
       if (isUnknown && isApproved) return 'uncertain'

@@ -10,7 +10,7 @@ import { loadedApps } from '../app.ts'
 import { closedByDefault, looseRules } from '../closed-check.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../journal/walk.ts'
 import { familyNames } from '../../platform/modules/families.ts'
-import { isActive } from '../../features/workflows/history.ts'
+import { isActive } from '../../features/workflows/history/history.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { loadTables } from '../../features/queries/index.ts'
 import { TypeFindings } from './findings.ts'
@@ -27,6 +27,9 @@ import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../../runtime/definitions/definition-options.ts'
 import { FieldChanges } from './field-changes.ts'
 import { readNotedDefaults } from './noted-defaults.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
+import { unguardedAdvice } from '../../features/workflows/replay/author-advice.ts'
+import { unguardedStepNames } from '../../features/workflows/replay/check-replay.ts'
 import type { IndexDatabase, IndexRow, IndexStore, TableChoice } from '../../features/queries/index.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
@@ -34,13 +37,13 @@ import type { ActorDefinition } from '../../../runtime/definitions/definition.ts
 import type { DeliveryState } from '../../../runtime/durable/delivery-state.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
-import type { History } from '../../features/workflows/history.ts'
+import type { History } from '../../features/workflows/history/history.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
 import type { Defaults } from './noted-defaults.ts'
 
 const checkedAtOnce = 32
-/** Of each type, so many entities with a snapshot are also replayed from their first event, if it is this near. */
-const comparedReplays = { entities: 100, records: 10_000 }
+/** Of each type, so many entities with a snapshot are also replayed from their first event, if it is this near. So many runs are searched for steps without a compensation. */
+const comparedReplays = { entities: 100, records: 10_000, runs: 1_000 }
 
 /** The journal of one node, or a shared store. */
 export interface CheckedStore extends Durability {
@@ -222,6 +225,11 @@ class ReleaseCheck {
     add(columnsProblem(definition, replay.state))
     add(viewProblem(definition, replay.state, entityKeyOf(id) ?? ''))
     const body = bodyOfWorkflow(definition)
+    if (body !== undefined && this.#checkOf(definition.name).compared++ < comparedReplays.runs) {
+      const run = { path: id, history: replay.state as History, copy: copyData }
+      for (const name of await unguardedStepNames(body, run, this.#clock))
+        found.note(`a new run ${unguardedAdvice(name)}`)
+    }
     if (body === undefined) {
       // The shape of a cron job's state is Troupe's own.
       if (!definition.understands('resolveStuck')) {

@@ -2,7 +2,7 @@
 // An entity that has slept since a field was added gets the default of the release that wakes it.
 import { atAnotherTime } from '../../platform/clock-use.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { readLocalNote, writeLocalNote } from '../../journal/local-note.ts'
+import { readLocalNote, writeLocalNote } from '../../journal/maintenance/local-note.ts'
 import { fieldsOf } from '../../../runtime/durable/state/state-fields.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'

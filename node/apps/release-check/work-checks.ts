@@ -2,13 +2,13 @@
 import { copyData } from '../../../runtime/base/copy-data.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { validatePayload } from '../../../runtime/messaging/validation.ts'
-import { replayFault } from '../../features/workflows/check-replay.ts'
+import { replayFault } from '../../features/workflows/replay/check-replay.ts'
 import { thrownProblem } from './state-checks.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Message } from '../../../runtime/protocol/call-message.ts'
-import type { History } from '../../features/workflows/history.ts'
-import type { WorkflowBody } from '../../features/workflows/replayer.ts'
+import type { History } from '../../features/workflows/history/history.ts'
+import type { WorkflowBody } from '../../features/workflows/replay/replayer.ts'
 import type { Problem } from './findings.ts'
 
 export async function pendingProblem(
@@ -52,6 +52,12 @@ export async function runProblem(
   if (fault.code === 'workflow-broken')
     return { ...thrownProblem('fail in their function', fault), unit: 'open runs' }
   const place = fault.details?.['place']
+  if (fault.details?.['isChangedAsk'] === true)
+    return {
+      level: 'failure',
+      unit: 'open runs',
+      claim: `would pause, because ${typeof place === 'string' ? place : 'an ask'} now has another payload (keep it with flow.patched, or run "workflow resume --accept" afterwards)`,
+    }
   return {
     level: 'failure',
     unit: 'open runs',

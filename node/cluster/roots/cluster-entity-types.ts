@@ -1,4 +1,5 @@
 // Announces entity types to the cluster. Every node that has loaded an announced definition hosts its entities.
+import { claimHolder } from '../../hosting/entities/claim-holder.ts'
 import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
@@ -54,7 +55,7 @@ export class ClusterEntityTypes {
     if (entityManager.register.has(name)) return true
     const setting = entityKey(name)
     if (setting === undefined || facts().setting(setting) === undefined) return false
-    const definition = definitions.find(name)
+    const definition = name === claimHolder.name ? claimHolder : definitions.find(name)
     if (definition !== undefined) entityManager.define(definition, undefined)
     return true
   }

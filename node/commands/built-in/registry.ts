@@ -62,6 +62,7 @@ import { sql } from './entities/sql.ts'
 import { importStates } from './entities/import-states.ts'
 import { migrate } from './entities/migrate.ts'
 import { clusterShrink } from './cluster/cluster-shrink.ts'
+import { scheduleActions } from './workflows/schedule-actions.ts'
 import type { Command } from '../framework/define.ts'
 
 export const builtInCommands: readonly Command[] = [
@@ -127,6 +128,7 @@ export const builtInCommands: readonly Command[] = [
   workflowShow,
   ...workflowActions,
   scheduleLs,
+  ...scheduleActions,
   sql,
   exportStates,
   importStates,

@@ -7,17 +7,14 @@ import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { duePaths, entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
-import { preparedTimer } from '../../../runtime/protocol/transaction-messages.ts'
 import { walkCall } from './change-calls.ts'
 import { erasedAtMs } from '../../../runtime/durable/state/erasure-mark.ts'
-import { isSystemTimer } from '../../../runtime/durable/timers/durable-timer.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Durability } from '../../../runtime/durable/durable-context.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { EntityTypeRegistry } from '../../hosting/entities/entity-types.ts'
-import type { Prepared } from '../../../runtime/protocol/transaction-messages.ts'
 import type { WalkRequest, WalkedEntity, EntityPage, ShardWalk } from './change-calls.ts'
 
 /** The size of a state is known only once it has been read, so a page begins with few, and reads more if they are small. */
@@ -160,14 +157,12 @@ async function walked(
         hint: 'Retry.',
       })
     const needsConversion = replay.conversion !== 'none' && storesConversions(definition)
-    const prepared = withPrepared ? replay.deliveryState.timers.get(preparedTimer) : undefined
+    const prepared = withPrepared ? replay.deliveryState.prepared : undefined
     if (prepared !== undefined) {
-      const { id } = prepared.payload as Prepared
+      const { id } = prepared
       return [{ ...listed, seq: replay.seq, prepared: id, state: replay.state, hasNoState: !replay.hasData }]
     }
-    const timers = withTimers
-      ? [...replay.deliveryState.timers.values()].filter((one) => !isSystemTimer(one))
-      : []
+    const timers = withTimers ? [...replay.deliveryState.timers.values()] : []
     return replay.hasData || timers.length > 0
       ? [
           {

@@ -11,6 +11,7 @@ import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import { isOutage } from '../../../runtime/protocol/outage.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { brokenRetryMs, codeIdOf } from './code-id.ts'
+import { formatLevels, requireFormatLevel } from '../../../runtime/contracts/format-level.ts'
 import type { StuckFault, StuckRequest } from '../../../runtime/contracts/stuck.ts'
 import type { CatchUp } from '../../../runtime/contracts/commit.ts'
 import type { CronSchedule } from './cron-time.ts'
@@ -48,8 +49,16 @@ export interface CronSpec<P> {
   readonly retry?: RetryPolicy
 }
 
+/** The app that sets a schedule at each start: in its `schedules`, or in its function `start`. */
+export interface CronOrigin {
+  readonly kind: 'declared' | 'start'
+  readonly app: string
+}
+
 export interface CronStatus<P = unknown> {
   readonly key: string
+  readonly origin?: CronOrigin | undefined
+  readonly isPaused?: boolean | undefined
   readonly job?: CronJob<P> | undefined
   readonly nextMs?: number | undefined
   /** The scheduled time of the last successful run. */
@@ -71,6 +80,11 @@ export interface CronHandlers<P> {
   schedule(self: CronSelf<P>, job: CronJob<P>): Promise<CronStatus<P>>
   cancel(self: CronSelf<P>): Promise<CronStatus<P>>
   status(self: CronSelf<P>): CronStatus<P>
+  /** Runs the job once, now, and leaves its schedule as it is. */
+  run(self: CronSelf<P>): CronStatus<P>
+  /** Skips all occurrences until `resume`, also if the schedule is set again. */
+  pause(self: CronSelf<P>): Promise<CronStatus<P>>
+  resume(self: CronSelf<P>): Promise<CronStatus<P>>
 }
 
 /**
@@ -86,8 +100,10 @@ export function defineCron<P = unknown, N extends string = string>(
   const definition = defineActor(name, {
     durable: 'state',
     state: (key: string): CronStatus<P> => ({ key, attempts: 0, runs: 0, failures: 0 }),
-    index: ({ job, nextMs, lastMs, runs, failures, attempts, lastFault }) =>
+    index: ({ job, nextMs, lastMs, runs, failures, attempts, lastFault, origin, isPaused = false }) =>
       job && {
+        isPaused,
+        setBy: origin === undefined ? null : `${origin.kind} ${origin.app}`,
         pattern: job.pattern,
         timeZone: job.timeZone ?? null,
         nextAt: nextMs === undefined ? null : new Date(nextMs),
@@ -98,7 +114,7 @@ export function defineCron<P = unknown, N extends string = string>(
         lastError: lastFault?.message ?? null,
       },
     readOnly: ['status'],
-    internal: ['resolveStuck'],
+    internal: ['resolveStuck', 'setOrigin', 'runOnce'],
     answersAhead: (self: CronSelf<P>, message, job) =>
       message === 'schedule' && repeatsRunningJob(self, job as CronJob<P>) ? 'status' : undefined,
     on: {
@@ -111,6 +127,19 @@ export function defineCron<P = unknown, N extends string = string>(
         await runDue(self, spec).finally(() => running.delete(self))
       },
       resolveStuck: resolveStuck<P>,
+      run(self: CronSelf<P>) {
+        requireJob(self, 'run')
+        self.after(0, 'runOnce', self.now(), { durable: true })
+        return self.state
+      },
+      runOnce: (self: CronSelf<P>, scheduledMs: number) => runOnce(self, spec, scheduledMs),
+      pause: (self: CronSelf<P>) => setPaused(self, true),
+      resume: (self: CronSelf<P>) => setPaused(self, false),
+      async setOrigin(self: CronSelf<P>, origin: CronOrigin) {
+        if (self.state.job === undefined || payloadDigest(origin) === payloadDigest(self.state.origin)) return
+        self.state = { ...self.state, origin }
+        await self.save()
+      },
     },
   })
   cronDefinitions.add(definition)
@@ -151,9 +180,41 @@ function repeatsRunningJob<P>(self: CronSelf<P>, job: CronJob<P>): boolean {
 
 async function cancel<P>(self: CronSelf<P>): Promise<CronStatus<P>> {
   setNext(self, undefined)
-  self.state = { ...self.state, job: undefined }
+  const { origin: _, isPaused: __, ...state } = self.state
+  self.state = { ...state, job: undefined }
   await self.save()
   return self.state
+}
+
+/** @throws {Fault} `cron-invalid` `cluster-unfinalized` */
+function requireJob<P>(self: CronSelf<P>, attempt: string): CronJob<P> {
+  requireFormatLevel(self.node, formatLevels.managedSchedules, `${attempt} a schedule`)
+  if (self.state.job === undefined) throw cronInvalid(`"${self.path}" has no schedule`)
+  return self.state.job
+}
+
+async function setPaused<P>(self: CronSelf<P>, isPaused: boolean): Promise<CronStatus<P>> {
+  const job = requireJob(self, isPaused ? 'pause' : 'resume')
+  if (isPaused === (self.state.isPaused ?? false)) return self.state
+  self.state = { ...self.state, isPaused }
+  setNext(self, nextCronTime(job, self.now()))
+  await self.save()
+  return self.state
+}
+
+/** An operator has asked for this run, and can ask again, so it has one attempt. */
+async function runOnce<P>(self: CronSelf<P>, spec: CronSpec<P>, scheduledMs: number): Promise<void> {
+  const { key, job, runs, failures } = self.state
+  if (job === undefined) return
+  try {
+    await spec.run(self, { key, scheduledMs, attempt: 1, payload: job.payload as P })
+    self.state = { ...self.state, runs: runs + 1, lastMs: scheduledMs }
+  } catch (error) {
+    const fault = Fault.wrap(error, 'cron-failed', `Cannot run "${self.path}"`)
+    self.log.error(fault.message, { scheduledMs })
+    self.state = { ...self.state, failures: failures + 1, lastFault: fault.toJSON() }
+  }
+  await self.save()
 }
 
 /** The state is saved with the timer change when the handler ends, so a crash repeats the run. */
@@ -236,7 +297,8 @@ function clearStuck<P>(self: CronSelf<P>): void {
   localRef(self.ref).runningCell?.extras.durable?.stuck.remove('cron', '')
 }
 
-function setNext<P>(self: CronSelf<P>, nextMs: number | undefined): void {
+function setNext<P>(self: CronSelf<P>, wantedMs: number | undefined): void {
+  const nextMs = self.state.isPaused === true ? undefined : wantedMs
   clearStuck(self)
   if (nextMs === undefined) self.cancel('due')
   else self.after(Math.max(0, nextMs - self.now()), 'due', undefined, { durable: true })

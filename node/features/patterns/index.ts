@@ -1,7 +1,7 @@
 // The public API of the patterns.
 export { defineCron } from './cron.ts'
 export { nextCronTime } from './cron-time.ts'
-export type { CronHandlers, CronJob, CronRun, CronSpec, CronStatus } from './cron.ts'
+export type { CronHandlers, CronJob, CronOrigin, CronRun, CronSpec, CronStatus } from './cron.ts'
 export type { CronSchedule } from './cron-time.ts'
 export type { RetryPolicy } from './retry.ts'
 export { definePool } from './pool.ts'

@@ -4,9 +4,10 @@
 // at the end of the grace period for `lost`, and at once for `left` and `closed`.
 //
 // A seat may be offline when the room closes it. A further timer keeps the code for one grace period, for its return.
-import { connectionsTimer, isConnectionTimer } from '../../../runtime/protocol/room-messages.ts'
+import { connectionsTimer } from '../../../runtime/protocol/room-messages.ts'
 import { durableDelayMsMax, timerOf } from '../../../runtime/durable/timers/durable-timer.ts'
 import { rollCallMs } from './room-protocol.ts'
+import { internalKindOf, reservedKindOf } from '../../../runtime/durable/timers/internal-kinds.ts'
 import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { Disconnection } from '../../../runtime/definitions/connections.ts'
 import type { TimerChange } from '../../../runtime/contracts/commit.ts'
@@ -38,7 +39,7 @@ export function isClosure({ key }: TimerChange): boolean {
 }
 
 export function memberOf(timer: TimerChange | undefined): Member | undefined {
-  return timer?.name !== undefined && isConnectionTimer(timer) && !isClosure(timer)
+  return timer?.name !== undefined && internalKindOf(timer) === 'connection' && !isClosure(timer)
     ? ((timer.payload ?? undefined) as Member | undefined)
     : undefined
 }
@@ -65,9 +66,11 @@ export class Members {
   /** The same array as long as nothing changes. */
   all(): readonly Member[] {
     const { deliveryState, ahead, staged } = this.#durable
-    const changes = [...ahead, staged].flatMap((commit) => commit?.timers?.filter(isConnectionTimer) ?? [])
-    if (changes.length === 0) return (this.#stored ??= membersIn(deliveryState.timers))
-    const timers = new Map<string, TimerChange>(deliveryState.timers)
+    const changes = [...ahead, staged].flatMap(
+      (commit) => commit?.timers?.filter(({ key }) => reservedKindOf(key) === 'connection') ?? [],
+    )
+    if (changes.length === 0) return (this.#stored ??= membersIn(deliveryState.internal))
+    const timers = new Map<string, TimerChange>(deliveryState.internal)
     for (const change of changes) timers.set(change.key, change)
     return membersIn(timers)
   }

@@ -1,7 +1,7 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
 import { classifyAppFault } from '../../../runtime/handlers/look-alikes.ts'
 import { isWindingDown } from '../../../runtime/handlers/running-work.ts'
-import { childDueMs } from './child.ts'
+import { childDueMs } from './children/child.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
 import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
@@ -13,7 +13,8 @@ import {
   nextCompensation,
   stuckCompensations,
   uncertainStep,
-} from './compensation.ts'
+  effectsInTheWay,
+} from './replay/compensation.ts'
 import {
   askMoved,
   isBugInBody,
@@ -22,26 +23,30 @@ import {
   stepUncertain,
   workflowBroken,
   workflowDiverged,
+  askChanged,
+  stepDone,
 } from './faults.ts'
-import { awaitsFix, hasEnded, isActive, isOpen, wasNeverDelivered } from './history.ts'
-import { hasUnsentReports, nextReportsMs, sendReports } from './parent-reports.ts'
-import { reopened } from './reopen.ts'
-import { Replayer } from './replayer.ts'
-import { RunLog } from './run-log.ts'
-import { SignalTaker } from './signal-taker.ts'
+import { hasEnded, isActive, isOpen, wasNeverDelivered } from './history/history.ts'
+import { hasUnsentReports, nextReportsMs, sendReports } from './children/parent-reports.ts'
+import { reopened } from './operator/reopen.ts'
+import { Replayer, alteredAskOf } from './replay/replayer.ts'
+import { RunLog } from './history/run-log.ts'
+import { SignalTaker } from './replay/signal-taker.ts'
 import { StepRunner } from './steps/step-runner.ts'
 import { checkQueued, requestRepeatMs } from './tickets.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { brokenRetryMs, codeIdOf } from '../patterns/code-id.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { invariant } from '../../../runtime/base/invariant.ts'
+import { adviseAuthor } from './replay/author-advice.ts'
+import { awaitsOtherCode, phaseOf } from './history/phase.ts'
 import type { Owner } from '../../../runtime/cell/context.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'
-import type { Execution } from './execution.ts'
+import type { Execution } from './replay/execution.ts'
 import type { StepRequest } from './steps/step-request.ts'
-import type { Ticket, WorkflowSelf } from './history.ts'
+import type { Ticket, WorkflowSelf } from './history/history.ts'
 import type { RunOptions } from './types.ts'
-import type { WorkflowBody } from './replayer.ts'
+import type { WorkflowBody } from './replay/replayer.ts'
 
 /** While a workflow step runs, a durable timer with this delay reactivates the run after a crash. */
 export const workflowResumeMsMax = 5_000
@@ -162,6 +167,8 @@ export class RunDriver {
     if (last.length > 0) return steps.begin(last) || steps.recordAttempts() || steps.fireDue(last)
     if (outcome !== undefined && 'continues' in outcome)
       return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result)
+    if (outcome !== undefined && 'result' in outcome)
+      await adviseAuthor(this.#self, replayer, execution, log.history)
     if (outcome !== undefined) return this.#finish(outcome)
     this.#hasPostponed =
       this.#isAboutToMove() && pending.some(({ run, key }) => run !== undefined && !steps.isRunning(key))
@@ -276,6 +283,8 @@ export class RunDriver {
       ).toJSON()
     const moved = abort === undefined ? execution.movedAsk : undefined
     if (moved !== undefined) return askMoved(path, moved.name).toJSON()
+    const altered = alteredAskOf(this.log.history, execution)
+    if (altered !== undefined) return askChanged(path, altered.name).toJSON()
     const patch = this.replayer.missingPatch(execution)
     if (patch !== undefined) return patchMissing(path, patch).toJSON()
     if (outcome === undefined && abort === undefined && pending.length === 0)
@@ -284,10 +293,12 @@ export class RunDriver {
         'its function awaits something other than a step, sleep or signal',
       ).toJSON()
     const uncertain = uncertainStep(this.log, execution)
-    if (uncertain !== undefined)
-      return (uncertain === lastingStep(this.log.history, execution) ? stepLasting : stepUncertain)(
-        uncertain,
-      ).toJSON()
+    if (uncertain !== undefined && uncertain === lastingStep(this.log.history, execution))
+      return stepLasting(uncertain).toJSON()
+    if (uncertain !== undefined) {
+      const isDone = effectsInTheWay(this.log.history, execution).includes(uncertain)
+      return (isDone ? stepDone(uncertain, abort?.fault) : stepUncertain(uncertain)).toJSON()
+    }
     const candidates = abort === undefined ? pending.map(({ key }) => steps.get(key)) : [...steps.values()]
     return candidates.find(
       (step) => step?.blocked !== undefined && (abort === undefined || !needsNoResult(execution, step)),
@@ -372,7 +383,7 @@ export class RunDriver {
     if (stuckCompensations(this.log.history).length > 0) return brokenRetryMs
     if (hasEnded(this.log.history)) return Math.max(0, this.expiresMs - nowMs)
     if (this.#hasPostponed) return postponedRetryMs
-    let delayMs = awaitsFix(this.log.history) ? brokenRetryMs : Infinity
+    let delayMs = awaitsOtherCode(phaseOf(this.log.history)) ? brokenRetryMs : Infinity
     if (this.steps.tickets.awaitsAnswer(this.log.history)) delayMs = requestRepeatMs
     if (this.log.history.isQueued === true) return delayMs
     for (const step of steps.values()) {

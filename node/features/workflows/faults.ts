@@ -6,7 +6,7 @@ import { sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { stackHead, thrownLine } from '../../../runtime/faults/stack-head.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'
-import type { StepRecord } from './history.ts'
+import type { StepRecord } from './history/history.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
 export const workflowStepsMax = 10_000
@@ -65,6 +65,9 @@ export function patchMissing(path: string, name: string): Fault {
 
 const brokenHint = 'Roll back or fix the code, and the run continues. To give up and compensate, cancel it.'
 
+export const brokenUndoHint =
+  'Fix the code, and the run continues. Or send "resume" with { correctedResult } to try again with that result of the step, or with { undone: true } once you have undone it by hand.'
+
 /** @param subject the code that failed: `its function` */
 export function workflowBroken(path: string, subject: string, error: unknown): Fault {
   const reference = publishIfBug(error, 'workflow-broken')
@@ -116,6 +119,36 @@ export function stepUncertain({ key, name, fault }: StepRecord): Fault {
     {
       hint: 'Check its effect. Send "resume" with { result } to compensate it, or with { forget: true } if it had none.',
       details: { step: key },
+    },
+  )
+}
+
+export function stepEnded(name: string): Fault {
+  return new Fault('step-timeout', `An operator has ended the hung step "${name}"`, {
+    hint: 'Give the step a timeoutMs, and make it idempotent.',
+    outcome: 'unknown',
+  })
+}
+
+/** @param cause why the run has to undo its steps */
+export function stepDone({ key, name }: StepRecord, cause: FaultRecord | undefined): Fault {
+  return new Fault(
+    'step-uncertain',
+    `The step "${name}" has taken effect and cannot be undone, so the run has not undone its other steps. ${cause?.message ?? ''}`,
+    {
+      hint: 'Send "retry" to go on, "resume" with { end: true } to end the run as it is, or with { forget: true } to undo the other steps. If the effect may stay, give the step needsCompensation: false.',
+      details: { step: key, isLasting: true, isDone: true },
+    },
+  )
+}
+
+export function askChanged(path: string, name: string): Fault {
+  return new Fault(
+    'workflow-diverged',
+    `Cannot continue "${path}": the code now sends another payload in the step "${name}" than the run has sent`,
+    {
+      hint: 'Roll the code back, or send "resume" with { accept: true } to go on with the recorded result. Keep the time and random values out of the payload.',
+      details: { place: `the step "${name}"`, isChangedAsk: true },
     },
   )
 }

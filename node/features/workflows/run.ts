@@ -3,12 +3,12 @@ import { countFailure } from '../../../runtime/cell/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { isAwaitedByOthers, mustJoin, recordLeaving } from './waiting-parents.ts'
-import { leavingMetadata } from './child.ts'
-import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './parent-reports.ts'
+import { isAwaitedByOthers, mustJoin, recordLeaving } from './children/waiting-parents.ts'
+import { leavingMetadata } from './children/child.ts'
+import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './children/parent-reports.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { lastingStep, stuckCompensations, uncertainStep } from './compensation.ts'
-import { mayRepeatUncertain, stuckRunOf } from './stuck-run.ts'
+import { stuckCompensations } from './replay/compensation.ts'
+import { mayRepeatUncertain, stuckRunOf } from './operator/stuck-run.ts'
 import { ticketsIn } from './tickets.ts'
 import { RunDriver } from './driver.ts'
 import {
@@ -19,20 +19,22 @@ import {
   startConflict,
   workflowEnded,
   workflowFull,
-  workflowInvalid,
   workflowStepsMax,
   workflowUnknown,
 } from './faults.ts'
-import { callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history.ts'
-import { reopened, retryConflict, retryOf } from './reopen.ts'
-import { meets, runDetails, runFields, statusOf } from './summary.ts'
+import { callOf, hasEnded, isActive, newHistory, parentMetadata, signalIdOf } from './history/history.ts'
+import { reopened, retryConflict, retryOf } from './operator/reopen.ts'
+import { meets, runDetails, runFields, statusOf } from './operator/summary.ts'
 import { publishSpan } from './steps/step-report.ts'
 import { nextTaskResults } from '../../../runtime/handlers/tasks.ts'
-import type { CancelReply, ChildReport } from './child.ts'
+import { Resumption } from './operator/resumption.ts'
+import { formatLevels } from '../../../runtime/contracts/format-level.ts'
+import { phaseOf } from './history/phase.ts'
+import type { CancelReply, ChildReport } from './children/child.ts'
 import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { WorkflowCode } from './driver.ts'
-import type { History, StepRecord, WaitingParent, WorkflowSelf } from './history.ts'
-import type { RunCondition } from './summary.ts'
+import type { History, StepRecord, WaitingParent, WorkflowSelf } from './history/history.ts'
+import type { RunCondition } from './operator/summary.ts'
 import type { AttemptResult } from './steps/step-runner.ts'
 import type { RunDetails, WorkflowSignal, WorkflowStatus } from './types.ts'
 
@@ -99,6 +101,7 @@ export class WorkflowRun {
       countsByEntity: true,
       copiesInputs: true,
       createsOnce: true,
+      ...(self.node.formatLevel >= formatLevels.guardedRuns && { guardsEffects: true }),
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
@@ -154,7 +157,7 @@ export class WorkflowRun {
     const call = metadata[parentMetadata]
     const isLate = call === undefined && isFirstLateCancellation(state)
     const recordLate = (): void =>
-      log.record('cancelledLate', { endsCancelled: state.divergence?.code === 'step-uncertain' })
+      log.record('cancelledLate', { endsCancelled: phaseOf(state).kind === 'needs-outcome' })
     if (isLate && !isActive(state)) return await this.#change(recordLate)
     if (!isActive(state) || state.abort?.isCancelled === true) return this.status()
     const isShared =
@@ -183,71 +186,19 @@ export class WorkflowRun {
   }
 
   async resume(given: unknown): Promise<WorkflowStatus> {
-    const self = this.#self
-    const { log, replayer } = this.#driver
-    this.#checkActive('resume')
-    const { steps, divergence, pause } = self.state
-    const { forget, result: answer } = Object(given) as { forget?: unknown; result?: unknown }
-    const hasResult = Object.hasOwn(Object(given) as object, 'result')
-    if (forget === true && !hasResult) return await this.#settle(false, undefined)
-    if (divergence?.code === 'step-uncertain' && hasResult) return await this.#settle(true, answer)
-    if (divergence?.code === 'step-uncertain') throw decisionMissing('resume', self.path, divergence)
-    // Only the step that the status names, so that no effect is repeated unnoticed.
-    const step = steps
-      .values()
-      .find(({ blocked, fault }) => blocked !== undefined && fault?.message === divergence?.message)
-    let changed = step && reopened(step, self.now())
-    if (given !== undefined && given !== null) {
-      if (step === undefined)
-        throw workflowInvalid(`no step has paused "${self.path}", so it takes no result`)
-      if (!hasResult) throw workflowInvalid('"resume" takes nothing, { result } or { forget: true }')
-      const result = log.copy(answer)
-      changed = { ...step, status: 'completed', result, fault: undefined, blocked: undefined }
-    }
-    return await this.#change(() => {
-      if (pause !== undefined) log.record('pauseChanged', undefined)
-      if (changed !== undefined) log.record('stepChanged', changed)
-      replayer.discard()
-    })
-  }
-
-  /** Takes an operator's word on the step that is uncertain, or that the code does not reach. */
-  async #settle(hadEffect: boolean, result: unknown): Promise<WorkflowStatus> {
-    const { log, replayer } = this.#driver
-    return await this.#change(async () => {
-      const execution = await replayer.replay()
-      const code = log.history.divergence?.code
-      const uncertain = code === 'step-uncertain' ? uncertainStep(log, execution) : undefined
-      const missing = code === 'workflow-diverged' ? replayer.missingStep(execution) : undefined
-      if (uncertain !== undefined && hadEffect && uncertain === lastingStep(log.history, execution))
-        this.#continueFrom(uncertain, log.copy(result))
-      else if (uncertain !== undefined)
-        log.record('stepSettled', { key: uncertain.key, hadEffect, result: log.copy(result) })
-      else if (missing !== undefined) log.record('stepForgotten', missing.key)
-      else throw workflowInvalid(`"${this.#self.path}" has no step to forget`)
-      replayer.discard()
-    })
-  }
-
-  /** Takes back the failure or cancellation, because a step that cannot be undone has taken effect. */
-  #continueFrom(step: StepRecord, result: unknown): void {
-    const { log } = this.#driver
-    const { path } = this.#self
-    const retried = retryOf(log.history, path, this.#self.now())
-    if (step.status === 'failed' && !retried.steps.some(({ key }) => key === step.key))
-      throw retryConflict(path, `its function has gone on after the failure of "${step.name}"`)
-    log.record('retried', retried)
-    if (step.status !== 'completed')
-      log.record('stepChanged', { ...step, status: 'completed', result, fault: undefined })
+    const { state } = this.#self
+    if (phaseOf(state).kind !== 'undo-failing') this.#checkActive('resume')
+    return await this.#change(() => new Resumption(this.#self, this.#driver).take(given))
   }
 
   async retry(): Promise<WorkflowStatus> {
     const self = this.#self
     this.#checkKnown()
     const { divergence, isCancelledLate } = self.state
+    const phase = phaseOf(self.state)
     // The step's next attempt has the same idempotency key.
     if (isActive(self.state) && !mayRepeatUncertain(self.state)) {
-      if (divergence?.code === 'step-uncertain') throw decisionMissing('retry', self.path, divergence)
+      if (phase.kind === 'needs-outcome') throw decisionMissing('retry', self.path, phase.fault)
       this.#checkRepeatable()
       if (divergence !== undefined) return await this.resume(undefined)
       const delayed = [...self.state.steps.values()].filter(
@@ -328,6 +279,12 @@ export class WorkflowRun {
   async actIf(action: FilteredAction): Promise<WorkflowStatus | undefined | false> {
     const { message, payload } = action
     if (!meets(runFields(this.#self.state), action)) return false
+    if (
+      message === 'resume' &&
+      Reflect.has(Object(payload) as object, 'accept') &&
+      !isActive(this.#self.state)
+    )
+      return false
     if (message === 'resume' && payload === undefined) this.#checkRepeatable()
     return (await this[message](payload as never)) ?? undefined
   }
@@ -440,7 +397,7 @@ export class WorkflowRun {
 
   #checkRepeatable(): void {
     const { state, path } = this.#self
-    if (state.divergence?.code !== 'step-unrecorded') return
+    if (phaseOf(state).kind !== 'needs-result') return
     throw new Fault('retry-conflict', `Cannot retry "${path}": its step has already taken effect`, {
       hint: 'Resume this run with a result, or without one to repeat the effect.',
     })

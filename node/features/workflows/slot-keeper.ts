@@ -1,8 +1,9 @@
 // Keeps the queue slot of an attempt that was aborted, for example by a move, until its function has ended.
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { slotLeaseMs } from '../patterns/queue.ts'
+import { outOfContext } from '../../../runtime/cell/context.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
-import type { Ticket, WorkflowSelf } from './history.ts'
+import type { Ticket, WorkflowSelf } from './history/history.ts'
 
 const renewEveryMs = slotLeaseMs / 10
 
@@ -26,7 +27,8 @@ export async function keepingSlot(
   const report = (): void => {
     alarm?.cancel()
     const leftMs = hasEnded ? 0 : dueMs - clock.wall()
-    queue?.tell(leftMs > 0 ? 'linger' : 'vacate', slots.step?.id)
+    // Within the step, a repeated attempt's tell would be taken for a duplicate.
+    outOfContext(() => queue?.tell(leftMs > 0 ? 'linger' : 'vacate', slots.step?.id))
     if (slots.run !== undefined) own.tell('lingering', { key: slots.run, isOver: leftMs <= 0 })
     if (leftMs > 0) alarm = timers.alarm(timers.now() + Math.min(leftMs, renewEveryMs), report)
   }

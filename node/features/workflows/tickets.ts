@@ -7,8 +7,8 @@ import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { queueKey } from '../patterns/queue.ts'
 import { workflowInvalid, workflowNameMax } from './faults.ts'
-import { isActive, isOpen } from './history.ts'
-import type { History, Ticket, WorkflowSelf } from './history.ts'
+import { isActive, isOpen } from './history/history.ts'
+import type { History, Ticket, WorkflowSelf } from './history/history.ts'
 import type { QueuedAs } from './types.ts'
 
 /** How long a run waits for a queue to store its request before it sends it again. */

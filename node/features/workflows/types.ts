@@ -276,6 +276,10 @@ export interface StepDetails extends WorkflowStep {
   readonly targets?: readonly string[]
   /** The last ten attempts. */
   readonly tries: readonly StepAttempt[]
+  /** An operator has completed it, and not its function. */
+  readonly isByOperator?: true
+  /** What an operator has given its compensation instead of `result`. */
+  readonly correctedResult?: unknown
 }
 
 export interface RunDetails<R = unknown, I = unknown> extends WorkflowStatus<R> {
@@ -302,8 +306,8 @@ export interface WorkflowHandlers<I, R, S = unknown> {
   cancel(self: never, reason?: string): WorkflowStatus<R>
   /** Starts no more steps until `resume`. @throws {Fault} `workflow-unknown` `workflow-ended` */
   pause(self: never, reason?: string): WorkflowStatus<R>
-  /** Continues a paused run. A step that paused it runs again, unless its `result` is given. @throws {Fault} as `pause` */
-  resume(self: never, step?: { readonly result: unknown } | { readonly forget: true }): WorkflowStatus<R>
+  /** Continues a paused run. A step that paused it runs again, unless a decision is given. @throws {Fault} as `pause` */
+  resume(self: never, decision?: ResumeDecision): WorkflowStatus<R>
   /** Runs the failed step or compensations of a failed run again, or resumes a paused run. @throws {Fault} `retry-conflict` */
   retry(self: never): WorkflowStatus<R>
   /** @throws {Fault} `workflow-unknown` */
@@ -336,3 +340,20 @@ export interface RunExposure<I = unknown, R = unknown, F = unknown, V = unknown>
   /** Up to nine fields to query by, besides the `RunFields`. */
   index?(this: void, run: RunDetails<R, I>): F
 }
+
+/** What an operator says to a run that waits. */
+export type ResumeDecision =
+  /** The step has taken effect, with this result. */
+  | { readonly result: unknown }
+  /** Go on as if the step had never run. An aborted run then undoes its other steps. */
+  | { readonly forget: true }
+  /** End the run as it is, and undo nothing more. */
+  | { readonly end: true }
+  /** Try the failing compensation again, with this as the result of its step. */
+  | { readonly correctedResult: unknown }
+  /** The step of the failing compensation was undone by hand. */
+  | { readonly undone: true }
+  /** Go on although the code now computes other payloads for recorded asks. */
+  | { readonly accept: true }
+  /** Fail the running attempt of the step with this name, with an unknown outcome. */
+  | { readonly endStep: string }

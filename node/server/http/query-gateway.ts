@@ -1,7 +1,7 @@
 // Runs clients' queries, limited to the entities that an app exposes to the caller.
 import { decideQuery } from '../../apps/access-decision.ts'
 import { planQuery, seesAllRows } from '../../features/queries/index.ts'
-import { runsForUser } from '../../features/workflows/user-status.ts'
+import { runsForUser } from '../../features/workflows/operator/user-status.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
 import { requestInvalid } from './fault-status.ts'

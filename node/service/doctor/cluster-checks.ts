@@ -17,6 +17,7 @@ import { expired, within } from '../../../runtime/time/timeout.ts'
 import { lateAgeMs } from '../../commands/admin/statistics/late-age.ts'
 import { troubledRows } from '../../commands/admin/statistics/troubled-actors.ts'
 import { heldCountsText } from '../../features/held-counts-text.ts'
+import { refAt } from '../../../runtime/messaging/ref.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Recovery } from '../recovery/recovery.ts'
 import type {
@@ -26,6 +27,7 @@ import type {
 } from '../../commands/admin/statistics/statistics.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { Finding } from './finding.ts'
+import type { AppContext } from '../../apps/app-context.ts'
 
 const thresholds = {
   backupAgeMs: 120_000,
@@ -98,6 +100,7 @@ export const serviceCheck: AppCommand = defineCommand({
         warning('access', message, hint),
       ),
       ...formatFindings(node.formatLevel),
+      ...(await scheduleFindings(node)),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),
       ...copyFindings(node),
       ...expiryFindings(await nextExpiries(node, (app.state as { tlsCert?: string }).tlsCert)),
@@ -375,4 +378,22 @@ export function holdFindings(facts: ClusterFacts): Finding[] {
       `Start ${name} before you stop another node. If it does not return, "drain ${name}" begins new copies now.`,
     )
   })
+}
+
+async function scheduleFindings({ apps, runtime }: AppContext['node']): Promise<Finding[]> {
+  const findings: Finding[] = []
+  for (const path of apps.leftOverSchedules()) {
+    // An operator may have cancelled it since the start.
+    const status: Promise<{ job?: object }> = refAt(runtime.host, path).ask('status')
+    const { job } = await status.catch(() => ({ job: {} }))
+    if (job !== undefined)
+      findings.push(
+        warning(
+          'schedules',
+          `the schedule "${path}" still fires, although its app's start no longer sets it`,
+          `Run "troupe ask ${path} cancel", or set it again.`,
+        ),
+      )
+  }
+  return findings
 }

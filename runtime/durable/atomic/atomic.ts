@@ -14,7 +14,6 @@ import { isDiskFull, refuseIfDiskFull } from '../writes/full-disk.ts'
 import { WriteAhead } from '../writes/write-ahead.ts'
 import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
-import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../cell/resources/resources.ts'
 import { entityUnknown, isMissing, refuseRecreation } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
@@ -26,6 +25,8 @@ import { storedCopy } from '../state/stored-copy.ts'
 import { encryptKeptReplies, stageTimedExpiry } from '../keys/key-expiry.ts'
 import { checkStorable } from '../state/storable.ts'
 import { stageErasureMark } from '../state/erasure-mark.ts'
+import { Revival } from '../timers/revival.ts'
+import { internalKindOf } from '../timers/internal-kinds.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -64,6 +65,7 @@ export class Atomic implements AtomicContext, WriteMode {
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
   #lent: LentState | undefined = undefined
+  #revival: Revival | undefined = undefined
   /** The last change whose record has left a replaced state in the journal. */
   #appendedChange: ReplacingChange | undefined
   readonly #mutations: MutationCheck | undefined
@@ -78,6 +80,10 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#saved = cell.definition.keepsState ? new SavedState(cell, stored) : undefined
     this.#mutations = cell.host.isStrict && !cell.definition.keepsState ? new MutationCheck(cell) : undefined
     this.#columns = cell.definition.spec.columns && new ColumnCheck(cell)
+  }
+
+  get revival(): Revival {
+    return (this.#revival ??= new Revival(this.#cell))
   }
 
   get replacedBy(): ReplacingChange | undefined {
@@ -255,7 +261,8 @@ export class Atomic implements AtomicContext, WriteMode {
   forget(): Promise<void> {
     const { staging, owner } = this.#log
     for (const timer of staging.deliveryStateAfter(staging.now)?.timers ?? [])
-      if (!isSystemTimer(timer)) (owner.stage().timers ??= []).push({ key: timer.key })
+      if (timer.name !== undefined && internalKindOf(timer) === undefined)
+        (owner.stage().timers ??= []).push({ key: timer.key })
     this.forgetState()
     return Promise.resolve()
   }
@@ -335,7 +342,7 @@ export class Atomic implements AtomicContext, WriteMode {
       const hasEffects = (saved !== undefined && !isRepeatable) || open.hasEffects
       if (receipt !== undefined && (receipt.isOptional !== true || hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
-        receipt.stageReply?.(reply)
+        receipt.stageReply?.(reply, hasEffects || open.asks?.hasAsked === true)
       } else if (receipt !== undefined && !this.#cell.isStashing && !isDeferred)
         receipt.hadNoEffect?.(reply, this.#log.willHaveData === true)
       if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
@@ -343,6 +350,9 @@ export class Atomic implements AtomicContext, WriteMode {
       if (isChecked) this.#columns?.check()
       const fields = isChecked ? this.#indexFields(retired, 'throw') : undefined
       if (forgets) this.#cell.extras.durable?.room?.forget()
+      const hasChange = (saved ?? events) !== undefined
+      const marking = this.#revival?.update(hasChange || (!forgets && this.#log.willHaveData === true))
+      if (marking !== undefined && hasChange) this.#log.appendAfter(marking)
       this.#appendChange({ events, saved, forgets, retired, fields })
       if ((closing ?? saved) !== undefined)
         this.#saved?.commit({ ...closing, retired, change: saved }, open.emptyState)

@@ -44,6 +44,8 @@ export function noteEntityType(host: Host, definition: ActorDefinition): void {
 }
 
 export class HandlerAsks {
+  /** Whether the handler has asked another actor, which may have changed. */
+  hasAsked = false
   readonly #cell: Cell
   readonly #receipt: Receipt
   readonly #stored: StoredAsks
@@ -84,6 +86,7 @@ export class HandlerAsks {
 
   /** Calls `sendWith` with the ask's key: at once, unless the ask leaves the path of an earlier attempt. */
   ask(ask: HandlerAsk, sendWith: (retryKey: string) => Promise<unknown>): Promise<unknown> {
+    this.hasAsked = true
     const { path, name, payload } = ask
     const place = this.#numbered(`${path} ${name}`)
     const own = digestOf(

@@ -32,7 +32,7 @@ import type { KeptResult, ResultKey } from './kept-results.ts'
 import type { AskOrder } from '../../protocol/call-message.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { DurableContext } from '../durable-context.ts'
-import type { OnceMessage } from '../../protocol/system-messages.ts'
+import type { OnceMessage, UnchangedReply } from '../../protocol/system-messages.ts'
 import type { Receipt, Origin, Outcome, Postponed } from '../../protocol/envelope.ts'
 
 export { replyBytesMax }
@@ -185,6 +185,7 @@ class IdempotentAsk implements Origin, Receipt {
   readonly #position: ClientPosition | undefined
   /** The results of earlier asks in this ask's record. They return to the position if that record is not appended. */
   #carried: (readonly [number, KeptResult])[] | undefined
+  #isUnchanged = false
 
   constructor(cell: Cell, durable: DurableContext, request: Request) {
     this.#cell = cell
@@ -192,7 +193,10 @@ class IdempotentAsk implements Origin, Receipt {
     this.#request = request
     this.#incarnation = cell.incarnation
     this.#position = request.order && positionOf(cell, request.order)
-    this.#expiresMs = request.isLasting === true ? Infinity : cell.host.clock.wall() + keepKeysMs(cell)
+    this.#expiresMs =
+      request.isLasting === true || request.isKept === true
+        ? Infinity
+        : cell.host.clock.wall() + keepKeysMs(cell)
     if (durable.atomic !== undefined) return
     ;(durable.stage().replies ??= []).push(...archivingRows(durable))
     this.stage()
@@ -221,7 +225,7 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   get keepsKeys(): boolean {
-    return this.#expiresMs === Infinity
+    return this.#request.isLasting === true
   }
 
   stage(): void {
@@ -236,9 +240,14 @@ class IdempotentAsk implements Origin, Receipt {
     return this.isOptional && this.#request.key.endsWith(briefKeySuffix)
   }
 
-  stageReply(reply: unknown): void {
+  stageReply(reply: unknown, hasEffects = true): void {
+    this.#isUnchanged = !hasEffects && this.#request.reportsNoChange === true
     this.#stageCarried()
-    stageResult(this.#cell, this.#durable, [this.#key, { reply }])
+    stageResult(this.#cell, this.#durable, [this.#key, { reply: this.#reported(reply) }])
+  }
+
+  #reported(reply: unknown): unknown {
+    return this.#isUnchanged ? ({ $unchanged: [reply] } satisfies UnchangedReply) : reply
   }
 
   hadNoEffect(reply: unknown, entityHasData: boolean): void {
@@ -292,7 +301,7 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   settle(reply: unknown): void {
-    this.#request.origin.settle(reply)
+    this.#request.origin.settle(this.#reported(reply))
   }
 
   refuse(fault: Fault): void {

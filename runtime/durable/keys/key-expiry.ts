@@ -1,6 +1,6 @@
 // Deletes idempotency keys that nobody will repeat, with their replies, even if their entity is never used again.
 import { briefKeyMsMax } from '../../messaging/retry.ts'
-import { parseOnce, parseReminder } from '../../protocol/system-messages.ts'
+import { parseOnce } from '../../protocol/system-messages.ts'
 import { encryptReply, forgetSecret, isEncrypted, mayHaveText } from './encrypted-replies.ts'
 import { KeyArchive } from './key-archive.ts'
 import { keyId, keepKeysMs } from './key-lookup.ts'
@@ -17,11 +17,6 @@ export const expiryTimer = '$keys expire 1'
 /** The key of the timer for an entity without a state, which has no later write that would drop its keys. */
 const timedExpiryTimer = `${expiryTimer} timed`
 
-/** Whether a timer, or the payload of its firing, is one that deletes keys. */
-export function isKeyExpiry(timer: unknown): boolean {
-  return parseReminder(timer)?.key.startsWith(expiryTimer) === true
-}
-
 /** Stages the timer if there is none. @returns the fields of a brief key, unless this actor cannot have one */
 export function briefExpiry(
   cell: Cell,
@@ -31,7 +26,7 @@ export function briefExpiry(
   if (!definition.isAtomic) return undefined
   const expiresMs = host.clock.wall() + briefKeyMsMax
   if (
-    !durable.deliveryState.timers.has(expiryTimer) &&
+    !durable.deliveryState.internal.has(expiryTimer) &&
     durable.stage().timers?.some(({ key }) => key === expiryTimer) !== true
   )
     (durable.stage().timers ??= []).push(expiryTimerAt(expiresMs))
@@ -104,7 +99,7 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     }
     const again: DurableTimer[] = []
     if (
-      (deliveryState.timers.get(timedExpiryTimer)?.dueMs ?? Infinity) <= nowMs &&
+      (deliveryState.internal.get(timedExpiryTimer)?.dueMs ?? Infinity) <= nowMs &&
       cell.extras.durable === durable
     ) {
       forgetSecret(durable, 'timed')
@@ -117,9 +112,7 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     if (cell.extras.durable !== durable) return () => 'taken'
     const nextMs = deliveryState.keys?.dropBrief(nowMs)
     if (deliveryState.keys?.capture().length === 0) deliveryState.keys = undefined
-    const due = [...deliveryState.timers.values()].filter(
-      (timer) => isKeyExpiry(timer) && timer.dueMs <= nowMs,
-    )
+    const due = deliveryState.internalOf('keys').filter(({ dueMs }) => dueMs <= nowMs)
     durable.stage().timers = [
       ...due.map(({ key }) => ({ key })),
       ...again,

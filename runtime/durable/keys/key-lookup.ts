@@ -45,7 +45,10 @@ export function withRetryKey({ definition }: Cell, message: CallMessage): Messag
   if (name === definition.spec.messageWithId && isRecord(payload) && payload['id'] === undefined)
     return { name, payload: { ...payload, id: digestOf(JSON.stringify([caller, key])) } }
   if (!definition.isAtomic || definition.on.handlers.get(name)?.isReadOnly !== false) return message
-  return { name: onceName, payload: { key, name, payload, caller, isAutomatic: true } }
+  return {
+    name: onceName,
+    payload: { key, name, payload, caller, isAutomatic: true, isKept: message.keepsRetryKey === true },
+  }
 }
 
 /**

@@ -53,7 +53,7 @@ export class StoredAsks {
     this.#firstKey = `${expiryTimer} ${digestOf(receiptId)}`
     this.#keepMs = keepMs
     for (;;) {
-      const timer = this.#durable?.deliveryState.timers.get(this.#keyOf(this.#pages.length))
+      const timer = this.#durable?.deliveryState.internal.get(this.#keyOf(this.#pages.length))
       if (timer === undefined) break
       const page = { keys: new Map(timer.payload as Page['keys']), dueMs: timer.dueMs, isChanged: false }
       this.#pages.push(page)
@@ -116,10 +116,7 @@ export class StoredAsks {
 
   /** Includes the pages that are half expired, so that they last for as long as the message is retried. */
   #takeChanges(): DurableTimer[] {
-    if (
-      this.#pages[0]?.dueMs === undefined &&
-      (this.#durable?.deliveryState.timers.size ?? 0) >= timersMost
-    ) {
+    if (this.#pages[0]?.dueMs === undefined && (this.#durable?.deliveryState.timerCount ?? 0) >= timersMost) {
       warnOnce(
         this.#cell,
         `Over ${timersMost} failed messages have stored their asks, so further ones do not. Their retries must ask the same.`,

@@ -13,6 +13,7 @@ import {
   readLetter,
   writeLetters,
 } from './stored-letters.ts'
+import { firingId } from '../../protocol/system-messages.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Origin, Postponed } from '../../protocol/envelope.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
@@ -70,6 +71,7 @@ class ReplayMark implements Mark {
   /** That of the first delivery, so that the handler gets the same ids and idempotency keys. */
   readonly key: string
   readonly name: string
+  readonly dueMs?: number
   readonly mayRunAhead = false
   readonly retriesOutages = true
   readonly outlastsFailure = true
@@ -79,7 +81,9 @@ class ReplayMark implements Mark {
   #isCommitted = false
 
   constructor(cell: Cell, durable: DurableContext, replay: Replay) {
-    this.key = triesKey(replay.letter)
+    const { timer } = replay.letter
+    this.key = timer === undefined ? triesKey(replay.letter) : firingId(timer)
+    if (timer !== undefined) this.dueMs = timer.dueMs
     this.name = messageName(replay.letter)
     this.#cell = cell
     this.#durable = durable

@@ -1,4 +1,4 @@
-// Stores the reliable messages that a durable actor has refused, until an operator replays or discards them.
+// Stores the reliable messages and the timers that a durable actor has refused, until an operator replays or discards them.
 //
 // Each letter has a journal stream of its own below its receiver, so it takes no memory, outlasts `forget`, and is
 // replicated, moved, exported and erased with the receiver. Its wake time lies beyond any date that a node will see,
@@ -10,7 +10,6 @@
 import { Fault } from '../../faults/fault.ts'
 import { digestOf } from '../keys/digest.ts'
 import { appendTo, endStream } from '../stream-writes.ts'
-import { parseReminder } from '../../protocol/system-messages.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { Postponed } from '../../protocol/envelope.ts'
@@ -31,6 +30,8 @@ export interface StoredLetter extends Pick<
 > {
   readonly atMs: number
   readonly fault: StuckFault
+  /** Set if the message was the firing of a timer. */
+  readonly timer?: { readonly key: string; readonly dueMs: number }
 }
 
 export interface LetterAddress {
@@ -49,11 +50,6 @@ export function isLetterKey(key: unknown): key is string {
   return typeof key === 'string' && /^[\da-f]{18,26}$/.test(key)
 }
 
-/** Whether a timer, or the payload of its firing, is an unfinished change of a letter. */
-export function isLetterTimer(timer: unknown): boolean {
-  return parseReminder(timer)?.key.startsWith(timerName) === true
-}
-
 /** The timer that stores a letter or, without one, deletes it. */
 export function letterTimer(cell: Cell, key: string, letter?: StoredLetter): DurableTimer {
   const dueMs = cell.host.clock.wall() + interruptedAfterMs
@@ -61,8 +57,19 @@ export function letterTimer(cell: Cell, key: string, letter?: StoredLetter): Dur
   return { ...timer, dueMs, periodMs: undefined, catchUp: 'once' }
 }
 
+/** All firings of one key have one letter, which is that of the latest refusal. */
+export function refusedTimerLetter(
+  cell: Cell,
+  { key, dueMs, name, payload }: DurableTimer,
+  fault: StuckFault,
+): DurableTimer {
+  const message = { from: cell.path, sender: `timer ${key}`, number: 1, name, payload }
+  const letter = { ...message, fault, atMs: cell.host.clock.wall(), timer: { key, dueMs } }
+  return letterTimer(cell, letterKey({ ...message, settled: 0 }), letter)
+}
+
 export function hasLetterTimer({ deliveryState }: DurableContext, key: string): boolean {
-  return deliveryState.timers.has(`${timerName} ${key}`)
+  return deliveryState.internal.has(`${timerName} ${key}`)
 }
 
 /**
@@ -71,7 +78,7 @@ export function hasLetterTimer({ deliveryState }: DurableContext, key: string): 
  */
 export async function writeLetters(cell: Cell, durable: DurableContext): Promise<void> {
   const written: { key: string }[] = []
-  for (const timer of [...durable.deliveryState.timers.values()].filter(isLetterTimer)) {
+  for (const timer of durable.deliveryState.internalOf('letter')) {
     if (cell.extras.durable !== durable) return
     const id = streamOf({ path: cell.path, key: timer.key.slice(timerName.length + 1) })
     const letter = timer.payload as StoredLetter | undefined

@@ -99,7 +99,7 @@ export class StuckWork implements StuckItems {
 
   #isPending({ kind, key, number }: Pick<StuckItem, 'kind' | 'key' | 'number'>): boolean {
     if (kind === 'message') return this.#durable.outbox.firstPending(key) === number
-    return kind !== 'timer' || this.#durable.deliveryState.timers.get(key)?.dueMs === number
+    return kind !== 'timer' || this.#durable.deliveryState.timerAt(key)?.dueMs === number
   }
 
   #reportSoon(): void {

@@ -44,7 +44,7 @@ export async function downgradeStored(
       }),
     )
     expandPreparedPatch(replay.deliveryState, replay, codec)
-    const timer = replay.deliveryState.timers.get(preparedTimer)
+    const timer = replay.deliveryState.internal.get(preparedTimer)
     if (source.claim === undefined || !(found.newerState || found.events || timer !== undefined)) return
     const older = (data: unknown) => ({ version, data: runHook(host, () => spec.downgrade?.(data, version)) })
     // A prepared transaction cannot be decided during the handoff, so its change becomes an older state too.

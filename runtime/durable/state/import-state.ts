@@ -2,7 +2,6 @@
 import { Fault } from '../../faults/fault.ts'
 import { currentState, isRewrite } from './replay.ts'
 import { erasedAtMs } from './erasure-mark.ts'
-import { isSystemTimer } from '../timers/durable-timer.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Envelope, Postponed } from '../../protocol/envelope.ts'
 import type { Durable } from '../durable.ts'
@@ -62,7 +61,7 @@ async function store(
   if (last !== undefined && last.kind !== 'commit' && !isRewrite(codec, last)) return 'deleted'
   if (cell.extras.durable !== durable) return undefined
   if (hasTimers) {
-    const own = [...durable.deliveryState.timers.values()].filter((timer) => !isSystemTimer(timer))
+    const own = [...durable.deliveryState.timers.values()]
     ;(durable.stage().timers ??= []).push(...own.map(({ key }) => ({ key })), ...timers)
   }
   durable.replaceState(state, undefined, ['(import)', null])

@@ -128,8 +128,8 @@ export class StoredState {
     const replacedBytes = records * (saved?.byteLength ?? 0)
     if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
     if (saved === undefined || this.log.willHaveData === false) return false
-    const { timers, keys, unacked } = owner.deliveryState
-    const isSingle = timers.size <= 1 && (keys?.size ?? 0) <= 1 && unacked.size === 0
+    const { timerCount, keys, unacked } = owner.deliveryState
+    const isSingle = timerCount <= 1 && (keys?.size ?? 0) <= 1 && unacked.size === 0
     const repeatedBytes = isSingle ? singleDeliveryBytes : smallDeliveryBytes
     return this.#isDeliveryStateWithin(Math.max(replacedBytes, repeatedBytes), staged)
   }

@@ -1,13 +1,12 @@
 // Starts and cancels durable timers as part of the actor's next commit.
-import { isTransactionTimer } from '../../protocol/transaction-messages.ts'
 import { cancelTimer } from '../../handlers/actor-timer.ts'
 import { checkInHandler } from '../handler-check.ts'
 import { Fault } from '../../faults/fault.ts'
 import { starting } from '../../cell/cell-flags.ts'
 import { payloadDigest } from '../keys/digest.ts'
-import { isKeyExpiry } from '../keys/key-expiry.ts'
-import { isLetterTimer } from '../reliable/stored-letters.ts'
-import { isConnectionTimer } from '../../protocol/room-messages.ts'
+import { escapeText } from '../../faults/escape.ts'
+import { formatLevels } from '../../contracts/format-level.ts'
+import { internalKindOf, reservedKindOf } from './internal-kinds.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
 import type { Cell } from '../../cell/cell.ts'
@@ -42,13 +41,7 @@ export function startDurableTimer(
   checkMessage(cell, attempt, message)
   checkTime(attempt, time, catchUp)
   const { deliveryState } = durable
-  const countOwn = (): number =>
-    [...deliveryState.timers.values()].filter((one) => !isSystemTimer(one)).length
-  if (
-    deliveryState.timers.size >= durableTimersMax &&
-    countOwn() >= durableTimersMax &&
-    !deliveryState.timers.has(message.key)
-  ) {
+  if (deliveryState.timers.size >= durableTimersMax && !deliveryState.timers.has(message.key)) {
     throw new Fault(
       'timers-full',
       `${attempt}: it has ${deliveryState.timers.size} of ${durableTimersMax} durable timers`,
@@ -58,8 +51,22 @@ export function startDurableTimer(
   const { key, name, payload } = message
   const kept = (cell.flags & starting) === 0 ? undefined : redeclared(cell, timerOf(durable, key), name, time)
   const dueMs = kept?.dueMs ?? cell.host.clock.wall() + time.delayMs
-  const timer = { key, name, payload, dueMs, periodMs: time.periodMs, catchUp }
-  if (kept !== undefined && cell.definition.isAtomic && payloadDigest(kept) === payloadDigest(timer)) return
+  const isGuarded = cell.definition.isAtomic && cell.host.formatLevel() >= formatLevels.guardedTimers
+  const timer = {
+    key,
+    name,
+    payload,
+    dueMs,
+    periodMs: time.periodMs,
+    catchUp,
+    ...(isGuarded && { isGuarded }),
+  }
+  if (
+    kept !== undefined &&
+    cell.definition.isAtomic &&
+    payloadDigest([kept.payload, kept.catchUp]) === payloadDigest([payload, catchUp])
+  )
+    return
   cell.host.durability?.codec.encode({ timers: [timer] }, `start durable timer "${key}" of "${cell.path}"`)
   if (durable.atomic === undefined) cancelTimer(cell, key)
   else durable.atomic.onCommit(() => cancelTimer(cell, key), { type: 'replace', key })
@@ -73,19 +80,28 @@ export function startDurableTimer(
 export function isHeldTimer(cell: Cell, timer: DurableTimer): boolean {
   return (
     cell.host.heldWork?.holdsTimer(cell, timer) === true &&
-    (!isSystemTimer(timer) || isConnectionTimer(timer))
+    (internalKindOf(timer) ?? 'connection') === 'connection'
   )
 }
 
-/** Troupe's own timers do not count towards the limit, and outlast `forget`. */
-export function isSystemTimer(timer: { readonly key: string }): boolean {
-  return isTransactionTimer(timer) || isKeyExpiry(timer) || isConnectionTimer(timer) || isLetterTimer(timer)
+/** A timer that is stored with such a key can still be replaced. @throws {Fault} `timer-invalid` */
+export function refuseReservedKey({ path, extrasIfAny }: Cell, key: unknown): void {
+  if (typeof key !== 'string' || reservedKindOf(key) === undefined) return
+  if (extrasIfAny?.durable?.deliveryState.timers.has(key) === true) return
+  throw new Fault(
+    'timer-invalid',
+    `Cannot start timer "${escapeText(key, 64)}" of "${path}": Troupe reserves that key`,
+    {
+      hint: 'Put a word of your own in front of an id that comes from a client.',
+    },
+  )
 }
 
-/** Returns whether the timer existed. */
+/** Returns whether the app had such a timer. */
 export function cancelDurableTimer(cell: Cell, key: string): boolean {
   const durable = cell.extrasIfAny?.durable
-  if (durable === undefined || timerOf(durable, key) === undefined) return false
+  const timer = durable && timerOf(durable, key)
+  if (durable === undefined || timer === undefined || internalKindOf(timer) !== undefined) return false
   checkInHandler(cell, `Cannot cancel durable timer "${key}" of "${cell.path}"`)
   const staged = durable.stage()
   ;(staged.timers ??= []).push({ key })
@@ -111,10 +127,10 @@ export function timerOf(
   { deliveryState, ahead, staged }: DurableContext,
   key: string,
 ): DurableTimer | undefined {
-  if (ahead.length === 0 && staged === undefined) return deliveryState.timers.get(key)
+  if (ahead.length === 0 && staged === undefined) return deliveryState.timerAt(key)
   const changes = [...ahead, ...(staged === undefined ? [] : [staged])].flatMap(({ timers = [] }) => timers)
   const last = changes.findLast((change) => change.key === key)
-  if (last === undefined) return deliveryState.timers.get(key)
+  if (last === undefined) return deliveryState.timerAt(key)
   return last.name === undefined ? undefined : last
 }
 

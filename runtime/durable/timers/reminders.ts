@@ -3,14 +3,15 @@ import { backoffMs } from '../../time/backoff.ts'
 import { decidedTimer } from '../../protocol/transaction-messages.ts'
 import { afterFiring, afterActivation } from '../catch-up.ts'
 import { detached, closed, down, ended } from '../../cell/cell-flags.ts'
-import { parseReminder, reminderName } from '../../protocol/system-messages.ts'
+import { parseReminder, reminderName, firingId } from '../../protocol/system-messages.ts'
 import { deliver, drop } from '../../messaging/router.ts'
 import { DeliveryReceipt } from '../reliable/delivery-receipt.ts'
 import { Envelope } from '../../protocol/envelope.ts'
 import { inboxOf } from '../reliable/inbox.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
 import { isHeldTimer } from './durable-timer.ts'
-import { isConnectionTimer } from '../../protocol/room-messages.ts'
+import { internalKindOf } from './internal-kinds.ts'
+import { refusedTimerLetter } from '../reliable/stored-letters.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { ReminderHandler, DurableContext, Staged } from '../durable-context.ts'
 import type { Cell } from '../../cell/cell.ts'
@@ -66,7 +67,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
     timers.remove(this)
     const wallMs = clock.wall()
     let nextMs = Infinity
-    for (const timer of this.#durable.deliveryState.timers.values())
+    for (const timer of this.#durable.deliveryState.allTimers())
       nextMs = Math.min(nextMs, this.#nextCheckMs(timer))
     if (nextMs === Infinity) return
     const waitMs = Math.min(clockCheckMs, Math.max(0, nextMs - wallMs))
@@ -85,7 +86,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
     )
       return
     const wallMs = cell.host.clock.wall()
-    for (const timer of this.#durable.deliveryState.timers.values()) {
+    for (const timer of this.#durable.deliveryState.allTimers()) {
       if (this.#nextCheckMs(timer) > wallMs) continue
       const { key, dueMs } = timer
       const failures = this.#sent.get(key)?.failures ?? 0
@@ -103,7 +104,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
       drop(cell, outer, 'message-unknown')
       return 'dropped'
     }
-    const timer = this.#durable.deliveryState.timers.get(firing.key)
+    const timer = this.#durable.deliveryState.timerAt(firing.key)
     // Behind a gate, the message before this one may have cancelled or replaced the timer.
     const isChanging = this.#durable.ahead.some(({ timers }) => timers?.some(({ key }) => key === firing.key))
     if (
@@ -119,7 +120,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
       this.#durable.participant?.complete(timer.payload).catch(() => undefined)
       return 'taken'
     }
-    const [inbox, mark] = [inboxOf(cell), new ReminderMark(this, this.#durable, timer)]
+    const [inbox, mark] = [inboxOf(cell), new ReminderMark(cell, this, this.#durable, timer)]
     const withheld = inbox.withheldFor(mark, cell.path, firing.isForced, timer.periodMs)
     if (withheld !== undefined) {
       this.stall(timer, withheld)
@@ -128,7 +129,9 @@ export class Reminders implements TimerEntry, ReminderHandler {
     const withReceipt = (): Envelope =>
       new Envelope(cell, timer.name, timer.payload, cell, new DeliveryReceipt(cell, mark, inbox.tries))
     const { room } = this.#durable
-    return room !== undefined && isConnectionTimer(timer) ? room.takeTimer(timer, withReceipt) : withReceipt()
+    return room !== undefined && internalKindOf(timer) === 'connection'
+      ? room.takeTimer(timer, withReceipt)
+      : withReceipt()
   }
 
   stall({ key, name, dueMs, periodMs }: DurableTimer, fault: StuckFault): void {
@@ -140,14 +143,14 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
   retryStuck(key: string, isForced: boolean): void {
     const cell = this.#cell
-    const firing = { key, dueMs: this.#durable.deliveryState.timers.get(key)?.dueMs, isForced }
+    const firing = { key, dueMs: this.#durable.deliveryState.timerAt(key)?.dueMs, isForced }
     // Otherwise this activation is about to make its first attempt.
     if (this.#sent.has(key) || isForced)
       deliver(cell, new Envelope(cell, reminderName, firing, cell, undefined))
   }
 
   discard(key: string): void {
-    const timer = this.#durable.deliveryState.timers.get(key)
+    const timer = this.#durable.deliveryState.timerAt(key)
     if (timer !== undefined) (this.#durable.stage().timers ??= []).push(this.nextOf(timer).timer ?? { key })
   }
 
@@ -162,7 +165,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
   /** A periodic timer that has fired on a node which holds its work goes on firing. */
   keepReleased(next: DurableTimer | undefined): void {
     const { heldWork } = this.#cell.host
-    if (next !== undefined && this.#durable.deliveryState.timers.get(next.key)?.dueMs === next.dueMs)
+    if (next !== undefined && this.#durable.deliveryState.timerAt(next.key)?.dueMs === next.dueMs)
       heldWork?.releaseTimer(this.#cell, next)
     if (heldWork !== undefined) this.arm()
   }
@@ -188,8 +191,9 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
   /** Drops pending firings of timers that were replaced or cancelled. */
   #prune(): void {
-    const { timers } = this.#durable.deliveryState
-    for (const [key, { dueMs }] of this.#sent) if (timers.get(key)?.dueMs !== dueMs) this.#sent.delete(key)
+    const { deliveryState } = this.#durable
+    for (const [key, { dueMs }] of this.#sent)
+      if (deliveryState.timerAt(key)?.dueMs !== dueMs) this.#sent.delete(key)
   }
 
   /** A queued firing is rechecked only in case the mailbox dropped it. */
@@ -207,23 +211,28 @@ class ReminderMark implements Mark {
   readonly dueMs: number
   readonly mayRunAhead = false
   readonly retriesOutages = true
+  readonly stageLetter?: (staged: Staged, fault: StuckFault) => void
   readonly #beats: Reminders
   readonly #durable: DurableContext
   readonly #timer: DurableTimer
   readonly #next: ReturnType<typeof afterFiring>
 
-  constructor(beats: Reminders, durable: DurableContext, timer: DurableTimer) {
+  constructor(cell: Cell, beats: Reminders, durable: DurableContext, timer: DurableTimer) {
+    // A connection ends although `disconnected` refuses.
+    if (internalKindOf(timer) === undefined)
+      this.stageLetter = (staged, fault) =>
+        (staged.timers ??= []).push(refusedTimerLetter(cell, timer, fault))
     this.name = timer.name
     this.dueMs = timer.dueMs
     this.#beats = beats
     this.#durable = durable
     this.#timer = timer
     this.#next = beats.nextOf(timer)
-    this.key = `${reminderName} ${timer.key} ${timer.dueMs}`
+    this.key = firingId(timer)
   }
 
   get isRecorded(): boolean {
-    return this.#durable.deliveryState.timers.get(this.#timer.key)?.dueMs !== this.#timer.dueMs
+    return this.#durable.deliveryState.timerAt(this.#timer.key)?.dueMs !== this.#timer.dueMs
   }
 
   stage(staged: Staged): void {

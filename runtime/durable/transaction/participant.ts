@@ -8,7 +8,6 @@ import {
   decidedTimer,
   lockedName,
   lockName,
-  preparedTimer,
   transactionAborted,
 } from '../../protocol/transaction-messages.ts'
 import { askStep } from './send-step.ts'
@@ -32,7 +31,7 @@ export class Participant implements TransactionParticipant, LockOwner {
   constructor(cell: Cell, durable: Durable) {
     this.cell = cell
     this.durable = durable
-    this.prepared = durable.deliveryState.timers.get(preparedTimer)?.payload as Prepared | undefined
+    this.prepared = durable.deliveryState.prepared
     cell.flags |= enlisted
   }
 
@@ -124,12 +123,12 @@ export class Participant implements TransactionParticipant, LockOwner {
     // Only a successful write proves that no other node has taken over, and that the records before it will last.
     durable.atomic?.appendAside([])
     await durable.gate?.opened()
-    return durable.deliveryState.timers.has(key) ? 'commit' : 'abort'
+    return durable.deliveryState.internal.has(key) ? 'commit' : 'abort'
   }
 
   async #flush(): Promise<void> {
     await this.durable.gate?.opened()
-    const decisions = this.durable.deliveryState.timers.values().filter(({ name }) => name === decidedTimer)
+    const decisions = this.durable.deliveryState.internal.values().filter(({ name }) => name === decidedTimer)
     await Promise.all(decisions.map(({ payload }) => this.complete(payload)))
   }
 }

@@ -27,5 +27,5 @@ export async function storedDecisions(
     // Erasing is the remedy for records that nobody can read.
     if (!Fault.is(error) || !hasTrait(error, 'unreadable')) throw error
   }
-  return [...deliveryState.timers.values()].filter(({ name }) => name === decidedTimer)
+  return [...deliveryState.internal.values()].filter(({ name }) => name === decidedTimer)
 }

@@ -43,16 +43,23 @@ async function transact(
   const metadata = mergeMetadata(inheritedMetadata(cause), options.metadata)
   const refs = checked(entities, body, options)
   const { retry, idempotencyKey } = options
+  const paths = refs.map(({ path }) => path).toSorted()
+  const decider = paths[0] ?? ''
+  const derived = idempotencyKey === undefined ? contextKeys(cause)?.(decider, stepName) : undefined
   const key =
     idempotencyKey ??
-    contextKeys(cause)?.(refs.map(({ path }) => path).toSorted()[0] ?? '', stepName) ??
+    derived ??
     (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
+  const caller = options.metadata?.['caller'] ?? ''
+  const keyUsed = cause === undefined ? undefined : contextOwner()?.keyUsed
+  if (derived !== undefined) keyUsed?.(decider, { key: derived, name: stepName, caller })
   const once = key
     ? {
         key,
         name: stepName,
         payload: refs.map(({ path }) => path),
-        caller: options.metadata?.['caller'] ?? '',
+        caller,
+        isKept: derived !== undefined && keyUsed !== undefined,
         isLasting: idempotencyKey !== undefined && keepsKeys(cause),
         isAutomatic: idempotencyKey === undefined,
         round: contextOwner()?.round ?? 0,
@@ -66,6 +73,9 @@ async function transact(
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
+  const claim =
+    cause === undefined ? contextErrand()?.keyedCall?.before({ paths, name: stepName }) : undefined
+  if (claim !== undefined) await claim
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {
     const result = await (retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt())

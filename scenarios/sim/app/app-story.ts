@@ -71,6 +71,7 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     return {
       apps: [identityStub, ...this.#required, app],
       config: { [app.name]: config },
+      requiresListing: true,
       ...(!declarations.areComplete && { startBlocked: declarations.blocked }),
     }
   }

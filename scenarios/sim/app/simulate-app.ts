@@ -7,6 +7,7 @@ import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
 import { loadRequiredApps } from './required-apps.ts'
+import { preloadedAdmin } from '../../../node/commands/node-admin.ts'
 import type { Replayed } from './report/failure-report.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
@@ -51,6 +52,7 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const { seeds = 10, from = 1, only, shrinkMs = 30_000 } = options
   // The HTTP server is slow to load, and other users of the test kit do not need it.
   const { AppStory } = await import('./app-story.ts')
+  preloadedAdmin.createAdmin ??= (await import('../../../node/commands/create-admin.ts')).createAdmin
   const required = await loadRequiredApps(
     [app, options.newer, options.badRelease].filter((one) => typeof one === 'object'),
   )

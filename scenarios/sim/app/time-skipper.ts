@@ -172,7 +172,7 @@ export class TimeSkipper {
       const { registry } = node.runtime.host
       for (const path of registry.startingWith('', Infinity)) {
         const durable = registry.get(path)?.extrasIfAny?.durable as Durable | undefined
-        if (durable !== undefined && durable.deliveryState.timers.size > 0) durable.reminders.arm()
+        if (durable !== undefined && durable.deliveryState.timerCount > 0) durable.reminders.arm()
       }
       node.reminderPoller?.pollNow()
     }

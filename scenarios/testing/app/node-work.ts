@@ -1,8 +1,8 @@
 // Finds what the entities of one node still have to do, and what they cannot do, without waking them.
-import { historyEvents, isActive } from '../../../node/features/workflows/history.ts'
+import { historyEvents, isActive } from '../../../node/features/workflows/history/history.ts'
 import { journalSource, rebuildState } from '../../../runtime/durable/state/replay.ts'
 import type { Node } from '../../../node/node.ts'
-import type { History } from '../../../node/features/workflows/history.ts'
+import type { History } from '../../../node/features/workflows/history/history.ts'
 import type { WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 

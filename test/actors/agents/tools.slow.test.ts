@@ -107,6 +107,21 @@ test.each(
   expect(keys).toEqual(Array(repeat === 'denied' ? 1 : 2).fill(`${kind}-${repeat}/a/1/1`))
 })
 
+test('a call without approval that a restart interrupts does not run again', async () => {
+  const keys = []
+  const send = {
+    description: 'Send.',
+    run: (_, { idempotencyKey }) => (keys.push(idempotencyKey), new Promise(() => {})),
+  }
+  const type = define('interrupted', { tools: { send } })
+  void runAgent(node.entity(type, 'a'), task).catch(() => undefined)
+  await expect.poll(() => keys, patiently).toHaveLength(1)
+  await node.stop()
+  await start()
+  expect((await runAgent(node.entity(type, 'a'), task)).answer).toContain('may have taken effect')
+  expect(keys).toHaveLength(1)
+})
+
 test('agents share a session, wait through a redeployment, and read every kind of content', async () => {
   handle = vi.fn<() => object>(() => ({
     content: [

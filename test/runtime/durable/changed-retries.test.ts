@@ -57,7 +57,7 @@ async function renewOnce(failure, asks) {
   return {
     amounts: rows.map(({ fields }) => fields.amount),
     fault: stuck?.fault,
-    timers: node.runtime.cellAt('member/ada').extras.durable.deliveryState.timers.size,
+    timers: node.runtime.cellAt('member/ada').extras.durable.deliveryState.timerCount,
   }
 }
 

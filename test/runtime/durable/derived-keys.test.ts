@@ -1,7 +1,7 @@
 // Commands and steps that run again change each entity once, without passing a key on.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
+import { defineApp, defineCommand, defineEntity, defineWorkflow } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
 const wallet = defineEntity('wallet', {
@@ -34,17 +34,18 @@ const storedIn = (node) => Promise.all(keys.map((key) => node.entity(wallet, key
 test('the attempts of one call take effect once, and other calls take effect again', () =>
   fc.assert(
     fc.asyncProperty(plans, fc.array(fc.nat(6), { maxLength: 3 }), async (plan, failures) => {
+      // The attempts of one call have the same input.
+      let failsAt = 0
       const award = defineCommand({
         name: 'award',
         summary: 'Award points.',
         role: 'user',
-        parameters: { failsAt: param.number('the change that fails') },
-        run: ({ failsAt }, { node }) => carryOut(node, plan, failsAt),
+        run: (_, { node }) => carryOut(node, plan, failsAt),
       })
       const app = defineApp({ name: 'points', entities: [wallet], commands: [award] })
       await using node = await startTestNode({ apps: [app] })
-      const call = (failsAt, idempotencyKey?) => node.apps.call('award', { failsAt }, { idempotencyKey })
-      for (const failsAt of failures) await call(failsAt, 'first').catch(() => undefined)
+      const call = (at, idempotencyKey?) => ((failsAt = at), node.apps.call('award', {}, { idempotencyKey }))
+      for (const at of failures) await call(at, 'first').catch(() => undefined)
       for (const key of ['first', 'first', 'second', undefined]) await call(9, key)
       expect(await storedIn(node)).toEqual(totalsOf(plan, 3))
     }),

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { defineEntity, defineWorkflow } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { historyEvents } from '../../../node/features/workflows/history.ts'
+import { historyEvents } from '../../../node/features/workflows/history/history.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 
 const exists = { code: 'entity-exists' }

@@ -193,7 +193,7 @@ test('more letters than a page are all listed, and replayed in order', async () 
     stored: 1_100,
     letters: [{ payload: { amount: 1_099 } }],
   })
-  expect(t.node.runtime.cellAt('wallet/ada').extras.durable.deliveryState.timers.size).toBe(0)
+  expect(t.node.runtime.cellAt('wallet/ada').extras.durable.deliveryState.timerCount).toBe(0)
   await t.ask('ada', 'freeze', false)
   await t.dead({ replay: 'all' })
   expect(await t.ask('ada', 'credits')).toEqual(amounts)

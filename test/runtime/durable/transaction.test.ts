@@ -157,7 +157,7 @@ describe.each([account, ledger])('$name', (type) => {
       )
       expect((await first) === 'done').toBe(record > 2)
       for (const { path } of pair)
-        expect(node.runtime.cellAt(path).extras.durable.deliveryState.timers.size).toBe(0)
+        expect(node.runtime.cellAt(path).extras.durable.deliveryState.timerCount).toBe(0)
       expect([await run(), await at.balances()]).toEqual([6, [6, 14]])
       const others = [node.entity(type, 'abe'), pair[1]]
       expect(await codeOf(node.transact(others, move(4), { idempotencyKey: 'k' }))).toBe('key-reused')

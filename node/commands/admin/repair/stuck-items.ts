@@ -123,8 +123,9 @@ async function storedWork(
 ): Promise<{ payload: unknown; behind: number } | undefined> {
   const { durability } = runtime.host
   if (durability === undefined) return undefined
-  const { timers, unacked } = await storedDeliveryState(durability.journal, durability.codec, holder)
-  const timer = timers.get(key)
+  const stored = await storedDeliveryState(durability.journal, durability.codec, holder)
+  const { unacked } = stored
+  const timer = stored.timerAt(key)
   if (kind === 'timer') return timer?.dueMs === number ? { payload: timer.payload, behind: 0 } : undefined
   const [first, ...later] = unacked.get(key)?.filter((message) => message.number >= number) ?? []
   return first?.number === number ? { payload: unwrapped(first).payload, behind: later.length } : undefined

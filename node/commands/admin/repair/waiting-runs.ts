@@ -1,12 +1,12 @@
 // Lists the runs that wait for an operator as stuck work. They have no timer that would make them report after a restart
 // or a failover, so the node finds them in the workflows' indexes, without activating them.
 import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
-import { compensationFailedText } from '../../../features/workflows/compensation.ts'
-import { stuckRunOf } from '../../../features/workflows/stuck-run.ts'
+import { compensationFailedText } from '../../../features/workflows/replay/compensation.ts'
+import { stuckRunOf } from '../../../features/workflows/operator/stuck-run.ts'
 import { bodyOfWorkflow } from '../../../features/workflows/workflow.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import type { Where } from '../../../../runtime/contracts/query.ts'
-import type { History } from '../../../features/workflows/history.ts'
+import type { History } from '../../../features/workflows/history/history.ts'
 import type { CommandNode } from '../../framework/context.ts'
 
 /** How often a service looks for runs that wait for an operator. */

@@ -15,11 +15,8 @@ import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { encodeFields, indexFieldsMax } from '../../../features/queries/index.ts'
 import { cellsOf } from '../../../features/sql/rows.ts'
 import { storedEntity } from '../../../journal/walk.ts'
-import {
-  durableDelayMsMax,
-  durableTimersMax,
-  isSystemTimer,
-} from '../../../../runtime/durable/timers/durable-timer.ts'
+import { durableDelayMsMax, durableTimersMax } from '../../../../runtime/durable/timers/durable-timer.ts'
+import { reservedKindOf } from '../../../../runtime/durable/timers/internal-kinds.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
@@ -154,7 +151,7 @@ export class ImportLines {
       periodMs,
       catchUp,
     } as const
-    if (isSystemTimer(timer)) throw new TypeError(`the key of the timer "${key}" is reserved`)
+    if (reservedKindOf(key) !== undefined) throw new TypeError(`the key of the timer "${key}" is reserved`)
     return timer
   }
 }

@@ -16,19 +16,22 @@ import { lookupRef } from '../../../../runtime/messaging/ref.ts'
 import { plain } from '../../../platform/json/plain.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { readStored } from '../../framework/dispatch/stored-entity.ts'
-import { runDetails, runFields } from '../../../features/workflows/summary.ts'
+import { runDetails, runFields } from '../../../features/workflows/operator/summary.ts'
 import { idempotencyKeyOf } from '../../../features/workflows/steps/step-request.ts'
-import { mayRepeatUncertain, undecidedStep } from '../../../features/workflows/stuck-run.ts'
+import { mayRepeatUncertain } from '../../../features/workflows/operator/stuck-run.ts'
 import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import { workflowEnded, workflowUnknown } from '../../../features/workflows/faults.ts'
 import { Unindexed } from '../entities/unindexed.ts'
+import { isActive } from '../../../features/workflows/history/history.ts'
+import { phaseOf } from '../../../features/workflows/history/phase.ts'
 import type { WithUnindexed } from '../entities/unindexed.ts'
-import type { History } from '../../../features/workflows/history.ts'
+import type { History, StepRecord } from '../../../features/workflows/history/history.ts'
 import type { Command } from '../../framework/define.ts'
 import type { CommandNode, MainContext } from '../../framework/context.ts'
 import type { Parameters } from '../../framework/parameters.ts'
 import type { RunDetails, WorkflowStatus } from '../../../features/workflows/types.ts'
 import type { RunFilter } from './run-filter.ts'
+import type { StepEffect } from '../../../features/workflows/history/phase.ts'
 
 const runsAtOnce = 32
 const failuresListed = 20
@@ -57,10 +60,15 @@ export interface Decision {
   readonly step: string
   /** What the step has passed to its provider, if it uses `idempotencyKey`. */
   readonly idempotencyKey: string
-  /** `undoable`: it would be compensated. `lasting`: it cannot be. `late`: it has succeeded after the cancellation. */
-  readonly kind: 'unrecorded' | 'undoable' | 'lasting' | 'late'
+  /** `undo`: its compensation fails. `changed`: the code now sends another payload. The others are a `StepEffect`. */
+  readonly kind: 'unrecorded' | 'undo' | 'changed' | StepEffect
+  /** Whether the run can be ended as it is. */
+  readonly mayEnd: boolean
   readonly mayRetry: boolean
 }
+
+type ResumeInput = Record<'result' | 'correctedResult', unknown> &
+  Record<'forget' | 'end' | 'undone' | 'accept', boolean> & { endStep: string | undefined }
 
 export interface ShownRun extends RunDetails {
   readonly path: string
@@ -80,7 +88,11 @@ export const workflowShow: Command<{ readonly run: string }, ShownRun> = defineC
   async run({ run }, { node }) {
     const details = await detailsOf(node, run)
     const signals = details.signals.map((signal) => ({ ...signal, payload: plain(signal.payload) }))
-    const steps = details.steps.map((step) => ({ ...step, result: plain(step.result) }))
+    const steps = details.steps.map((step) => ({
+      ...step,
+      result: plain(step.result),
+      ...('correctedResult' in step && { correctedResult: plain(step.correctedResult) }),
+    }))
     return {
       path: run,
       ...details,
@@ -102,16 +114,30 @@ export const workflowActions: readonly Command[] = [
     reason,
     (input) => input.reason,
   ),
-  action<{ result: unknown; forget: boolean }>(
+  action<ResumeInput>(
     'resume',
-    'Continue paused runs.',
+    'Continue paused runs, or decide what becomes of them.',
     {
       result: option(json('completes the step that paused the run with this result')),
-      forget: flag('continues as if that step had never run'),
+      forget: flag('continues as if that step had never run, so a failed run undoes its other steps'),
+      end: flag('ends the run as it is, and undoes nothing more'),
+      correctedResult: option(
+        json('tries the failing compensation again, with this as the result of its step'),
+      ),
+      undone: flag('records that the step of the failing compensation was undone by hand'),
+      accept: flag('goes on although the code now sends other payloads in recorded asks'),
+      endStep: option(text('fails the running attempt of this step, with an unknown outcome')),
     },
-    ({ result, forget }) => {
-      if (result !== undefined) return { result: valueOf(result) }
-      return forget ? { forget } : undefined
+    ({ result, correctedResult, forget, end, undone, accept, endStep }) => {
+      const values = { result: valueOf(result), correctedResult: valueOf(correctedResult), endStep }
+      const given = [
+        ...Object.entries(values).filter(([, value]) => value !== undefined),
+        ...Object.entries({ forget, end, undone, accept }).filter(([, isSet]) => isSet),
+      ]
+      if (given.length < 2) return given.length === 0 ? undefined : Object.fromEntries(given)
+      throw new Fault('argument-invalid', 'Cannot resume runs with more than one decision', {
+        hint: 'Give one of the options.',
+      })
     },
   ),
   action<{ reason: string | undefined }>(
@@ -274,16 +300,25 @@ async function detailsOf(node: CommandNode, run: string): Promise<Omit<ShownRun,
 }
 
 function decisionOf(run: string, history: History): Decision | undefined {
-  const step = undecidedStep(history)
-  if (step === undefined) return undefined
-  const { code, details = {} } = history.divergence ?? {}
-  const lasting = details['isLate'] === true ? 'late' : 'lasting'
-  const uncertain = details['isLasting'] === true ? lasting : 'undoable'
-  return {
-    step: step.name,
-    idempotencyKey: idempotencyKeyOf(run, history.runId, step.key),
-    kind: code === 'step-unrecorded' ? 'unrecorded' : uncertain,
-    mayRetry: mayRepeatUncertain(history),
+  const phase = phaseOf(history)
+  const about = (kind: Decision['kind'], step: StepRecord | undefined): Decision => ({
+    step: step?.name ?? '',
+    idempotencyKey: step === undefined ? '' : idempotencyKeyOf(run, history.runId, step.key),
+    kind,
+    mayEnd: isActive(history),
+    mayRetry: kind === 'undo' || mayRepeatUncertain(history),
+  })
+  switch (phase.kind) {
+    case 'needs-result':
+      return about('unrecorded', phase.step)
+    case 'needs-outcome':
+      return about(phase.effect, phase.step)
+    case 'undo-failing':
+      return phase.step.kind === 'compensation' ? about('undo', phase.step) : undefined
+    case 'changed-ask':
+      return about('changed', undefined)
+    default:
+      return undefined
   }
 }
 

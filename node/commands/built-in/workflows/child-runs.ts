@@ -3,10 +3,10 @@ import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { ChangeMonitor } from '../../../features/live-views/change-monitor.ts'
 import { RecordClient } from '../../../features/live-views/record-client.ts'
 import { StateReplica } from '../../../features/live-views/state-replica.ts'
-import { ancestorsOf } from '../../../features/workflows/child.ts'
+import { ancestorsOf } from '../../../features/workflows/children/child.ts'
 import { journalAccess } from '../journal/journal-access.ts'
 import { matchingKeys, workflowTypes } from './run-filter.ts'
-import type { History } from '../../../features/workflows/history.ts'
+import type { History } from '../../../features/workflows/history/history.ts'
 import type { CommandNode } from '../../framework/context.ts'
 
 const runsAtOnce = 100

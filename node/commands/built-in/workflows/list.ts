@@ -38,6 +38,8 @@ export type ScheduleLine = Line<{
   runs: number
   failures: number
   attempts: number
+  /** Absent in the rows of a node with the previous release. */
+  isPaused?: boolean
   lastError: string | null
 }>
 

@@ -43,7 +43,7 @@ export const workflowShow: View<ShownRun> = {
       ...(input === undefined ? [] : [`Input: ${JSON.stringify(input)}`]),
       ...(result === undefined ? [] : [`Result: ${JSON.stringify(result)}`]),
       ...(fault === undefined ? [] : [`${fault.code}: ${fault.message}`, fault.hint]),
-      ...(decision === undefined
+      ...(decision === undefined || decision.step === ''
         ? []
         : [`Idempotency key of "${decision.step}": ${decision.idempotencyKey}`]),
       ...(typeof thrownAt === 'string' ? [`Line: ${thrownAt}`] : []),

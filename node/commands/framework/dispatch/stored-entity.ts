@@ -29,7 +29,7 @@ export async function readStored(node: CommandNode, path: string): Promise<Store
   const entity = { definition: type.definition, key, path }
   const { liveHubOf } = await import('../../../features/live-views/live-hub.ts')
   const stored = await liveHubOf(node).read(entity)
-  if (!stored.hasData && stored.deliveryState.timers.size + stored.deliveryState.unackedCount === 0)
+  if (!stored.hasData && stored.deliveryState.timerCount + stored.deliveryState.unackedCount === 0)
     return undefined
   return {
     ...entity,

@@ -7,10 +7,12 @@ import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../../runtime/protocol/outage.ts'
 import { AppClock } from '../../../platform/app-clock.ts'
 import { flushReleases, sendRelease } from './key-releases.ts'
+import { rulesOf } from '../history/rules.ts'
 import type { Log, Ref } from '../../../../runtime/definitions/actor.ts'
 import type { StepRequest } from './step-request.ts'
-import type { StepRecord, WorkflowSelf } from '../history.ts'
+import type { StepRecord, WorkflowSelf } from '../history/history.ts'
 import type { StepContext, StepOptions } from '../types.ts'
+import type { UnchangedReply } from '../../../../runtime/protocol/system-messages.ts'
 
 const delaysMs = { first: 100, longest: 5_000, warning: 30_000 }
 /** Enough to tell apart the payloads of one run. */
@@ -23,7 +25,7 @@ export type AskStepOptions = Omit<StepOptions, 'compensate'> & {
 
 /** Told of each ask for which its receiver has stored a key. */
 interface StoredKeys {
-  tookEffect(releaseKey: () => void): void
+  tookEffect(releaseKey: () => void, hasChanged: boolean): void
   /** The key has only a refusal. If the receiver does not exist, that may be all that it stores. */
   wasRefused(releaseKey: () => void): void
 }
@@ -67,13 +69,15 @@ export function stepAsk(
     const idempotencyKey = writes ? digestOf(`${stepKey} ${counts.get(call)}`) : undefined
     const release = (options?: { ifMissing: true } | { ifRefused: true }): void =>
       sendRelease(ref, { key: idempotencyKey, name: message, payload: options })
+    const reportsNoChange = writes && rulesOf(self.state).pausesBehindEffects
     if (writes) flushReleases(ref)
     try {
       const reply = await persistently({ ref, log: self.log, stopped }, () =>
-        ref.ask(message, payload, { idempotencyKey }),
+        ref.ask(message, payload, { idempotencyKey, reportsNoChange }),
       )
-      if (writes) keys.tookEffect(release)
-      return reply
+      const { $unchanged: unchanged } = Object(reportsNoChange ? reply : {}) as Partial<UnchangedReply>
+      if (writes) keys.tookEffect(release, unchanged === undefined)
+      return unchanged === undefined ? reply : unchanged[0]
     } catch (error) {
       if (
         writes &&
@@ -99,6 +103,7 @@ export function askStep(
     (ask as Ask)(entity, key, name, sent.payload)
   return {
     kind: 'step',
+    isAsk: true,
     name: `${definition.name}.${message}`,
     target: entityPath(definition, key),
     ...(payload !== undefined && { digest: payloadDigest(payload).slice(0, digestCharacters) }),

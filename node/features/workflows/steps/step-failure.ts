@@ -5,10 +5,10 @@ import { Fault } from '../../../../runtime/faults/fault.ts'
 import { setSource, sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../../runtime/protocol/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
-import { childRepeated, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { childRepeated, receiverBroken, stepUnrecorded, workflowBroken, brokenUndoHint } from '../faults.ts'
 import { isShown, setShown } from '../../../../runtime/faults/text-mark.ts'
 import type { FaultCode } from '../../../../runtime/faults/fault.ts'
-import type { StepRecord } from '../history.ts'
+import type { StepRecord } from '../history/history.ts'
 import type { StepRequest } from './step-request.ts'
 
 /** What an attempt has shown about its effect. */
@@ -71,7 +71,10 @@ export function afterFailure(
     return { ...failed, status: 'waiting', outages: outages + 1, dueMs }
   }
   const delayMs = retryDelayMs(request.options.retry, attempts - attemptsBefore - outages, fault)
-  if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: run.nowMs + delayMs }
+  if (delayMs !== undefined) {
+    const hasBug = step.kind === 'compensation' && bugBehind(attempt, fault, run) !== undefined
+    return { ...failed, status: 'waiting', dueMs: run.nowMs + delayMs, ...(hasBug && { hasBug }) }
+  }
   const broken = bugBehind(attempt, fault, run)
   if (broken === undefined) return failed
   const isUndelivered =
@@ -81,7 +84,7 @@ export function afterFailure(
   return {
     ...step,
     status: 'waiting',
-    fault: broken.toJSON(),
+    fault: { ...broken.toJSON(), ...(step.kind === 'compensation' && { hint: brokenUndoHint }) },
     blocked: { codeId: run.codeId },
     ...(isUndelivered && { undelivered: (step.undelivered ?? 0) + 1 }),
   }

@@ -1,9 +1,9 @@
 // Has an attempt of a step listed if it hangs, and lets an operator end it.
 import { outOfContext } from '../../../../runtime/cell/context.ts'
-import { Fault } from '../../../../runtime/faults/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { hangMonitorOf } from '../../../hosting/entities/hang-monitor.ts'
-import type { WorkflowSelf } from '../history.ts'
+import { stepEnded } from '../faults.ts'
+import type { WorkflowSelf } from '../history/history.ts'
 import type { StepRequest } from './step-request.ts'
 
 interface RunningAttempt {
@@ -27,10 +27,7 @@ export function watchingForHang(
   const { ref, path, state } = self
   const { promise, resolve, reject } = Promise.withResolvers()
   const end = (): void => {
-    const fault = new Fault('step-timeout', `An operator has ended the hung step "${name}"`, {
-      hint: 'Give the step a timeoutMs, and make it idempotent.',
-      outcome: 'unknown',
-    })
+    const fault = stepEnded(name)
     unwatch()
     if (stopped.aborted) return reject(fault)
     // The run records the failure, and then aborts the attempt's signal.

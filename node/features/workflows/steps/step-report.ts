@@ -3,7 +3,7 @@ import { logFailure } from '../../../../runtime/cell/diagnostics/log-failure.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
-import type { WorkflowSelf } from '../history.ts'
+import type { WorkflowSelf } from '../history/history.ts'
 
 /** Work that no message encloses. A span recorder turns it into a span if the metadata has a sampled trace. */
 export interface WorkSpan {

@@ -1,5 +1,5 @@
 // A call that a workflow function has made.
-import type { History, StepRecord } from '../history.ts'
+import type { History, StepRecord } from '../history/history.ts'
 import type { StepContext, StepOptions } from '../types.ts'
 
 /** What the built-in steps know beyond their context. */
@@ -27,6 +27,8 @@ export interface StepRequest extends Pick<
   /** The end of a `sleepUntil`, as Unix time. */
   readonly untilMs?: number
   readonly isChild?: true
+  /** It is a `flow.ask`, so it has no other effect than its message. */
+  readonly isAsk?: true
   /** The names that a `waitForAny` accepts. */
   readonly anyOf?: readonly string[]
 }

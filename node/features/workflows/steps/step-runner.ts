@@ -7,12 +7,12 @@ import { hideIfNested } from '../../../../runtime/faults/nested-faults.ts'
 import { classifyAppFault } from '../../../../runtime/handlers/look-alikes.ts'
 import { derivedKeys } from '../../../../runtime/durable/keys/derived-keys.ts'
 import { recreationMetadata } from '../../../../runtime/durable/existence.ts'
-import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { localRef, refAt } from '../../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation, idempotencyKeyOf } from './step-request.ts'
 import { stepAsk } from './step-ask.ts'
-import { ancestorsMetadata, childDueMs } from '../child.ts'
-import { parentMetadata } from '../history.ts'
+import { ancestorsMetadata, childDueMs } from '../children/child.ts'
+import { parentMetadata } from '../history/history.ts'
 import { slotLeaseMs } from '../../patterns/queue.ts'
 import { withMetadata } from '../../../../runtime/handlers/tasks.ts'
 import { withOwner } from '../../../../runtime/cell/context.ts'
@@ -25,13 +25,15 @@ import { brokenRetryMs } from '../../patterns/code-id.ts'
 import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
 import { beginAttempt } from './step-report.ts'
 import { watchingForHang } from './step-hang.ts'
+import { rulesOf } from '../history/rules.ts'
+import { sendRelease } from './key-releases.ts'
 import type { AttemptEvidence } from './step-failure.ts'
-import type { ChildReport } from '../child.ts'
+import type { ChildReport } from '../children/child.ts'
 import type { StepContext } from '../types.ts'
 import type { Owner } from '../../../../runtime/cell/context.ts'
 import type { StepRequest } from './step-request.ts'
-import type { StepRecord, WorkflowSelf } from '../history.ts'
-import type { RunLog } from '../run-log.ts'
+import type { StepRecord, WorkflowSelf } from '../history/history.ts'
+import type { RunLog } from '../history/run-log.ts'
 
 /** The message from a step's task; `context` is the attempt. */
 export interface AttemptResult {
@@ -51,6 +53,7 @@ interface Attempt extends AttemptEvidence {
   child?: string
   result?: AttemptResult
   hasQueried?: true
+  changedNothing?: true
   /** Unset for a child, which counts as a run of its own. */
   report?: (fault?: Fault) => void
   /** One for each ask that has stored a key. */
@@ -196,8 +199,7 @@ export class StepRunner {
         nowMs: this.#self.now(),
         codeId: this.#codeId,
         isAborted: this.#log.history.abort !== undefined,
-        mayRepeatChild:
-          this.#log.history.countsByEntity !== true || this.#log.history.mayRefuseDelays === true,
+        mayRepeatChild: rulesOf(this.#log.history).mayRepeatChild,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       if (result === undefined) attempt.report?.(fault)
@@ -282,7 +284,11 @@ export class StepRunner {
 
   #end({ key, ticket }: StepRecord, ended: StepRecord): void {
     const attempt = this.#attempts.get(key)
-    this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
+    this.#log.record('stepChanged', {
+      ...ended,
+      ...(attempt?.hasQueried && { hasQueried: true }),
+      ...(attempt?.changedNothing && { changedNothing: true }),
+    })
     const releases = ended.status === 'completed' && attempt?.releases !== undefined ? attempt.releases : []
     const refusals =
       ended.status === 'completed' || ended.status === 'failed' ? attempt?.refusalReleases : undefined
@@ -394,7 +400,8 @@ export class StepRunner {
         },
         transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
         ask: stepAsk(self, idempotencyKey, stopped, {
-          tookEffect(release) {
+          tookEffect(release, hasChanged) {
+            if (request.isAsk === true && !hasChanged) attempt.changedNothing = true
             attempt.hasEffect = true
             ;(attempt.releases ??= []).push(release)
           },
@@ -441,18 +448,26 @@ export class StepRunner {
       [recreationMetadata]: ___,
       ...starter
     } = history.metadata ?? {}
-    const metadata =
-      history.createsOnce === true
-        ? history.metadata && starter
-        : { ...starter, [recreationMetadata]: 'true' }
+    const metadata = rulesOf(history).createsOnce
+      ? history.metadata && starter
+      : { ...starter, [recreationMetadata]: 'true' }
     const usedFlow = (call: string): void =>
       log.warn(
         `The ${kind} "${name}" has called flow for ${call}, which a replay cannot repeat. Move that call out of the ${kind}, or use its own ask and transact.`,
       )
+    const keyUsed: Owner['keyUsed'] = (receiver, once) =>
+      (attempt.releases ??= []).push(() => sendRelease(refAt(localRef(self.ref).host, receiver), once))
     self.task(
       (signal) =>
         withOwner(
-          { ...this.#owner, round: number, step: name, usedFlow, nextKey: derivedKeys(idempotencyKey) },
+          {
+            ...this.#owner,
+            round: number,
+            step: name,
+            usedFlow,
+            nextKey: derivedKeys(idempotencyKey),
+            keyUsed,
+          },
           () => withMetadata(metadata, () => task(signal)),
         ),
       { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },

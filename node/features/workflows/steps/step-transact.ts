@@ -5,7 +5,8 @@ import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { workflowInvalid } from '../faults.ts'
 import { persistently } from './step-ask.ts'
-import type { WorkflowSelf } from '../history.ts'
+import { rulesOf } from '../history/rules.ts'
+import type { WorkflowSelf } from '../history/history.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepContext } from '../types.ts'
 
@@ -24,8 +25,9 @@ export function stepTransact(
     const { node, log } = self
     const refs = entities.map(([entity, key]) => self.entity(entity as never, key))
     // The first entity stores the key, so transactions on others may come in another order in the next attempt.
-    const decider =
-      self.state.countsByEntity === true ? refs.map(({ path }) => path).toSorted()[0] : undefined
+    const decider = rulesOf(self.state).countsTransactionsByEntity
+      ? refs.map(({ path }) => path).toSorted()[0]
+      : undefined
     counts.set(decider, (counts.get(decider) ?? 0) + 1)
     const idempotencyKey = digestOf(`${stepKey} ${counts.get(decider)}`)
     const result = await persistently({ ref: refs[0] ?? self.ref, log, stopped }, () =>

@@ -15,7 +15,7 @@ export function expandPreparedPatch(
   { written, hasLostBase = false }: { readonly written: Commit['state']; readonly hasLostBase?: boolean },
   codec: CommitCodec,
 ): void {
-  const timer = deliveryState.timers.get(preparedTimer)
+  const timer = deliveryState.internal.get(preparedTimer)
   if (timer === undefined || written === undefined) return
   const prepared = timer.payload as Prepared
   const { patch, ...rest } = codec.decode(new Uint8Array(prepared.body))

@@ -26,7 +26,7 @@ export async function checkConnections(
   const problems: string[] = []
   for (const entity of storedEntities(arena).filter(({ definition }) => definition.isRoom)) {
     const { path } = entity
-    const members = [...(await readStored(entity)).deliveryState.timers.values()].flatMap(
+    const members = [...(await readStored(entity)).deliveryState.internal.values()].flatMap(
       (timer) => memberOf(timer) ?? [],
     )
     const online = members.filter(({ status }) => status === 'online').length

@@ -1,6 +1,6 @@
 // Checks that a simulated app's runs keep the limits of their queues, and end or wait for a stated reason.
 import { queueLimits } from '../../../../node/features/patterns/queue.ts'
-import { awaitsFix, isActive, isOpen, parentMetadata } from '../../../../node/features/workflows/history.ts'
+import { isActive, isOpen, parentMetadata } from '../../../../node/features/workflows/history/history.ts'
 import { ticketsIn } from '../../../../node/features/workflows/tickets.ts'
 import { findActivity } from '../../../../runtime/handlers/activities.ts'
 import { awaitedDelayMs } from '../../../testing/app/app-test.ts'
@@ -8,9 +8,10 @@ import { isWorkflow } from '../../../testing/app/node-work.ts'
 import { isFromBadRelease, isStuckForGood } from '../bad-release.ts'
 import { entityAt, readStored, storedEntities } from '../stored-entities.ts'
 import { note } from '../timeline.ts'
+import { awaitsOtherCode, phaseOf } from '../../../../node/features/workflows/history/phase.ts'
 import type { Cell } from '../../../../runtime/cell/cell.ts'
 import type { Replay } from '../../../../runtime/durable/state/replay.ts'
-import type { History, StepRecord, Ticket } from '../../../../node/features/workflows/history.ts'
+import type { History, StepRecord, Ticket } from '../../../../node/features/workflows/history/history.ts'
 import type { Problem } from '../../../testing/app/node-work.ts'
 import type { Arena } from '../../workloads/story.ts'
 
@@ -105,7 +106,11 @@ export async function settleRuns(
           arena.flaw(`${path} has unfinished work, and has made no progress for ${settleMsMax / 2_000} s`)
       return [...runs].flatMap(([path, run]) =>
         isActive(run) && run.divergence
-          ? { subject: path, text: `${path} is paused: ${run.divergence.message}`, isBug: awaitsFix(run) }
+          ? {
+              subject: path,
+              text: `${path} is paused: ${run.divergence.message}`,
+              isBug: awaitsOtherCode(phaseOf(run)),
+            }
           : [],
       )
     }

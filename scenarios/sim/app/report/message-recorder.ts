@@ -33,7 +33,7 @@ import {
 } from './recording.ts'
 import { StepRecorder } from './step-recorder.ts'
 import { VolatileRecorder } from './volatile-recorder.ts'
-import type { History } from '../../../../node/features/workflows/history.ts'
+import type { History } from '../../../../node/features/workflows/history/history.ts'
 import type { Metadata } from '../../../../runtime/protocol/call-message.ts'
 import type { App } from '../../../../node/apps/app.ts'
 import type { AskOptions, Self } from '../../../../runtime/definitions/actor.ts'

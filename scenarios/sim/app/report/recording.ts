@@ -7,7 +7,7 @@ import { sourceOf } from '../../../../runtime/faults/fault-source.ts'
 import { brief } from '../timeline.ts'
 import { digestOf, fieldsOf } from './fields.ts'
 import type { TestFailure } from './assertion.ts'
-import type { History, StepRecord } from '../../../../node/features/workflows/history.ts'
+import type { History, StepRecord } from '../../../../node/features/workflows/history/history.ts'
 import type { CallSite } from './call-site.ts'
 import type { Change, Fields } from './fields.ts'
 

@@ -10,7 +10,7 @@ import { brief } from '../timeline.ts'
 import { CallSite } from './call-site.ts'
 import { messageOf } from './recording.ts'
 import type { Owner } from '../../../../runtime/cell/context.ts'
-import type { History } from '../../../../node/features/workflows/history.ts'
+import type { History } from '../../../../node/features/workflows/history/history.ts'
 import type { StepRequest } from '../../../../node/features/workflows/steps/step-request.ts'
 import type { Attempt, Failed, Moment, Recording, Run } from './recording.ts'
 

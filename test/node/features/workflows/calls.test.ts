@@ -83,7 +83,7 @@ test.each(['child', 'ask'])('the result of one %s is not replayed to another', a
 
 test.each([
   [[1, 2, 3], 'completed'],
-  [[1, 2, 4], 'completed'],
+  [[1, 2, 4], 'paused'],
   [[2, 1, 3], 'running'],
   [[1, 3, 2], 'running'],
   [[2, 3, 1], 'running'],
@@ -102,7 +102,7 @@ test.each([
     const { fault, ...run } = await send('signal', { name: 'go' })
     expect([run.status, fault?.code]).toEqual([
       status,
-      status === 'running' ? 'workflow-diverged' : undefined,
+      status === 'completed' ? undefined : 'workflow-diverged',
     ])
   },
 )

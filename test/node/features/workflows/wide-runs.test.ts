@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { Execution } from '../../../../node/features/workflows/execution.ts'
+import { Execution } from '../../../../node/features/workflows/replay/execution.ts'
 import { openRun } from './fixture.ts'
 import type { Flow } from 'troupe'
 

@@ -22,7 +22,7 @@ import {
 import { plural } from '../../data/format.ts'
 import { readablePath } from '../../../../commands/framework/format/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
-import { RunDecision } from './run-decision.tsx'
+import { EndStep, RunDecision } from './run-decision.tsx'
 import { HeldNotice } from '../held-notice.tsx'
 import type { ShownRun } from '../../../../commands/built-in/workflows/actions.ts'
 import { LogsOf } from '../../entity/log-entries.tsx'
@@ -30,6 +30,9 @@ import { CallerLink } from '../../entity/caller-link.tsx'
 import type { Query } from '../../data/queries.ts'
 import type { ReactNode } from 'react'
 import type { RunDetails, StepDetails } from '../../../../features/workflows/types.ts'
+
+/** From this time on, the page offers to end a running attempt. */
+const hangingAfterMs = 10_000
 
 /** A run may have thousands. */
 const stepsShown = 200
@@ -83,6 +86,17 @@ function Details({ path, run }: { path: string; run: ShownRun }): ReactNode {
   const stack = fault?.details?.['stack']
   const act = (name: string, input: object): Promise<unknown> =>
     call(`workflow ${name}`, { run: path, ...input })
+  const hanging = [
+    ...new Set(
+      run.steps.flatMap(({ name, status, targets, tries }) =>
+        status === 'running' &&
+        targets === undefined &&
+        (tries.at(-1)?.startedMs ?? 0) < Date.now() - hangingAfterMs
+          ? name
+          : [],
+      ),
+    ),
+  ]
   return (
     <>
       {fault && (
@@ -95,6 +109,7 @@ function Details({ path, run }: { path: string; run: ShownRun }): ReactNode {
           {Array.isArray(stack) && <pre>{stack.join('\n')}</pre>}
         </Notice>
       )}
+      {hanging.length > 0 && <EndStep run={path} steps={hanging} />}
       {run.decision && (
         <RunDecision
           key={run.decision.idempotencyKey}

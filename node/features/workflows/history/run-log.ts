@@ -1,9 +1,9 @@
 // A run's history including uncommitted events, so that one commit holds every transition that one message causes.
-import { invariant } from '../../../runtime/base/invariant.ts'
-import { localRef } from '../../../runtime/messaging/ref.ts'
-import { workflowInvalid } from './faults.ts'
+import { invariant } from '../../../../runtime/base/invariant.ts'
+import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { workflowInvalid } from '../faults.ts'
 import { copyHistory, historyEvents } from './history.ts'
-import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
+import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { History, HistoryEvents, WorkflowSelf } from './history.ts'
 
 /**

@@ -1,8 +1,8 @@
 // Decides where a paused or failed run continues.
-import { Fault } from '../../../runtime/faults/fault.ts'
-import { failedCompensations } from './compensation.ts'
-import type { FaultRecord } from '../../../runtime/faults/fault.ts'
-import type { History, HistoryEvents, StepRecord } from './history.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { failedCompensations } from '../history/phase.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
+import type { History, HistoryEvents, StepRecord } from '../history/history.ts'
 
 /** The step, due now and with its full number of attempts. */
 export function reopened(step: StepRecord, nowMs: number): StepRecord {

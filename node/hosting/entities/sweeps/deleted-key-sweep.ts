@@ -1,18 +1,18 @@
 // Finds the entities that were forgotten before their keys had an expiry timer, and has them set one. It runs once for
 // a journal, slowly, and goes on after a restart.
-import { describeThrown } from '../../../runtime/faults/thrown.ts'
-import { refAt } from '../../../runtime/messaging/ref.ts'
-import { pingName } from '../../../runtime/protocol/system-messages.ts'
-import { timeoutMsDefault } from '../../../runtime/protocol/ask-timeout.ts'
-import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
-import { DeliveryState } from '../../../runtime/durable/delivery-state.ts'
-import { commitOf } from '../../../runtime/durable/state/replay.ts'
-import { lacksTimedExpiry } from '../../../runtime/durable/keys/key-expiry.ts'
-import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
-import { readLocalNote, writeLocalNote } from '../../journal/local-note.ts'
-import type { Host } from '../../../runtime/cell/cell.ts'
-import type { Durability } from '../../../runtime/durable/durable-context.ts'
-import type { JournalHead } from '../../../runtime/contracts/journal.ts'
+import { describeThrown } from '../../../../runtime/faults/thrown.ts'
+import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { pingName } from '../../../../runtime/protocol/system-messages.ts'
+import { timeoutMsDefault } from '../../../../runtime/protocol/ask-timeout.ts'
+import { isKeyStream } from '../../../../runtime/durable/keys/key-archive.ts'
+import { DeliveryState } from '../../../../runtime/durable/delivery-state.ts'
+import { commitOf } from '../../../../runtime/durable/state/replay.ts'
+import { lacksTimedExpiry } from '../../../../runtime/durable/keys/key-expiry.ts'
+import { recordsOf } from '../../../../runtime/durable/state/records-of.ts'
+import { readLocalNote, writeLocalNote } from '../../../journal/maintenance/local-note.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
+import type { Durability } from '../../../../runtime/durable/durable-context.ts'
+import type { JournalHead } from '../../../../runtime/contracts/journal.ts'
 
 const firstPauseMs = 600_000
 const headsPerPage = 200

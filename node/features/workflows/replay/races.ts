@@ -1,6 +1,6 @@
 // Tells a workflow execution when an entrant of a `Promise.race` or `Promise.any` has lost.
-import { contextOwner } from '../../../runtime/cell/context.ts'
-import type { Owner } from '../../../runtime/cell/context.ts'
+import { contextOwner } from '../../../../runtime/cell/context.ts'
+import type { Owner } from '../../../../runtime/cell/context.ts'
 
 export interface RaceListener {
   ended(): void

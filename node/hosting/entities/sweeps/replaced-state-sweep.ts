@@ -1,14 +1,14 @@
 // Finds the entities whose records still have replaced states, and has them drop those. An idle entity does that by
 // itself, but not one that a stop, a crash or an eviction has ended. The sweep runs once after each start, slowly.
-import { entityKeyOf, readEntity, storedEntity } from '../../journal/walk.ts'
-import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
-import { pingName } from '../../../runtime/protocol/system-messages.ts'
-import { refAt } from '../../../runtime/messaging/ref.ts'
-import { timeoutMsDefault } from '../../../runtime/protocol/ask-timeout.ts'
-import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
-import type { Durability } from '../../../runtime/durable/durable-context.ts'
-import type { Host } from '../../../runtime/cell/cell.ts'
-import type { JournalHead } from '../../../runtime/contracts/journal.ts'
+import { entityKeyOf, readEntity, storedEntity } from '../../../journal/walk.ts'
+import { isKeyStream } from '../../../../runtime/durable/keys/key-archive.ts'
+import { pingName } from '../../../../runtime/protocol/system-messages.ts'
+import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { timeoutMsDefault } from '../../../../runtime/protocol/ask-timeout.ts'
+import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
+import type { Durability } from '../../../../runtime/durable/durable-context.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
+import type { JournalHead } from '../../../../runtime/contracts/journal.ts'
 
 const firstPauseMs = 600_000
 const headsPerPage = 200

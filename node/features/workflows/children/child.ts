@@ -1,16 +1,17 @@
 // Runs a child workflow as a step of its parent.
-import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
-import { Fault } from '../../../runtime/faults/fault.ts'
-import { decodeKey } from '../../../runtime/contracts/entity-key.ts'
-import { callOf, parentMetadata } from './history.ts'
+import { payloadDigest } from '../../../../runtime/durable/keys/digest.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { decodeKey } from '../../../../runtime/contracts/entity-key.ts'
+import { callOf, parentMetadata } from '../history/history.ts'
 import { untilParentsAreKnown } from './waiting-parents.ts'
-import { finalStatus } from './result.ts'
-import { persistently } from './steps/step-ask.ts'
-import { localRef } from '../../../runtime/messaging/ref.ts'
-import type { Definition, Ref } from '../../../runtime/definitions/actor.ts'
-import type { History, StepRecord, WaitingParent } from './history.ts'
-import type { AttemptFacts, StepRequest } from './steps/step-request.ts'
-import type { RunDetails, StepContext, WorkflowStatus } from './types.ts'
+import { finalStatus } from '../result.ts'
+import { persistently } from '../steps/step-ask.ts'
+import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { rulesOf } from '../history/rules.ts'
+import type { Definition, Ref } from '../../../../runtime/definitions/actor.ts'
+import type { History, StepRecord, WaitingParent } from '../history/history.ts'
+import type { AttemptFacts, StepRequest } from '../steps/step-request.ts'
+import type { RunDetails, StepContext, WorkflowStatus } from '../types.ts'
 
 /** With this metadata, a parent's `cancel` only takes that parent away if others wait for the run. */
 export const leavingMetadata = 'workflow.leaving'
@@ -104,7 +105,7 @@ async function startChild(
     )
   const isStarter = details.parent?.path === path && first.step === step.key
   const hasInput = (one: unknown): boolean => payloadDigest(details.input) === payloadDigest(one)
-  const hasLaterInput = (): boolean => history.copiesInputs !== true && (isStarter || hasInput(given))
+  const hasLaterInput = (): boolean => !rulesOf(history).copiesInputs && (isStarter || hasInput(given))
   if (details.generation === 0 && !hasInput(input) && !hasLaterInput())
     throw childConflict(child.path, 'it has already run with another input')
   const isRetried = step.attemptsBefore !== undefined
@@ -131,7 +132,7 @@ async function runChild(call: ChildCall, context: StepContext, facts: AttemptFac
       // A move or a stop also aborts the signal, and the child then continues.
       const reason: unknown = signal.reason
       if (!Fault.is(reason) || reason.code !== 'workflow-cancelled') throw error
-      if (history.copiesInputs !== true) await untilParentsAreKnown(localRef(ref).host, stopped)
+      if (!rulesOf(history).copiesInputs) await untilParentsAreKnown(localRef(ref).host, stopped)
       const metadata = { ...originOf(facts), [leavingMetadata]: 'true' }
       const reply = await insist(() => ref.ask('cancel', reason.message, { metadata }))
       if ((reply as CancelReply).isShared === true) throw Fault.from(reason.toJSON())

@@ -1,10 +1,18 @@
 // Checks whether a workflow function can replay a stored history, without running any step.
-import { askMoved, isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
-import { Replayer } from './replayer.ts'
-import { wasNeverDelivered } from './history.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Fault } from '../../../runtime/faults/fault.ts'
-import type { History } from './history.ts'
+import {
+  askMoved,
+  isBugInBody,
+  patchMissing,
+  workflowBroken,
+  workflowDiverged,
+  askChanged,
+} from '../faults.ts'
+import { Replayer, alteredAskOf } from './replayer.ts'
+import { wasNeverDelivered } from '../history/history.ts'
+import { unguardedSteps } from './compensation.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { Fault } from '../../../../runtime/faults/fault.ts'
+import type { History } from '../history/history.ts'
 import type { WorkflowBody } from './replayer.ts'
 
 export interface StoredRun {
@@ -33,6 +41,8 @@ export async function replayFault(
   }
   if (history.abort === undefined && execution.movedAsk !== undefined)
     return askMoved(path, execution.movedAsk.name)
+  const altered = missing === undefined ? alteredAskOf(history, execution) : undefined
+  if (altered !== undefined) return askChanged(path, altered.name)
   const patch = replayer.missingPatch(execution)
   if (missing === undefined && patch !== undefined) return patchMissing(path, patch)
   return (
@@ -43,4 +53,15 @@ export async function replayFault(
       `the ${missing.kind} "${missing.name}"`,
     )
   )
+}
+
+/** The names of the steps behind which a new run of this code would not undo anything by itself. */
+export async function unguardedStepNames(
+  body: WorkflowBody,
+  run: StoredRun,
+  clock: Clock,
+): Promise<string[]> {
+  if (run.history.steps.size < 2) return []
+  const execution = await new Replayer(run, body, clock, { path: run.path, rejected() {} }).replay()
+  return unguardedSteps(run.history, execution).map(({ name }) => name)
 }

@@ -1,12 +1,14 @@
 // Keeps an execution of the workflow function in step with the history.
 import { Execution } from './execution.ts'
-import { copyHistory, historyEvents } from './history.ts'
-import { drainMicrotasks } from '../../platform/drain-microtasks.ts'
-import type { Owner } from '../../../runtime/cell/context.ts'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { StepRecord } from './history.ts'
-import type { RunLog } from './run-log.ts'
-import type { Flow } from './types.ts'
+import { copyHistory, historyEvents } from '../history/history.ts'
+import { drainMicrotasks } from '../../../platform/drain-microtasks.ts'
+import { rulesOf } from '../history/rules.ts'
+import type { Owner } from '../../../../runtime/cell/context.ts'
+import type { Clock } from '../../../../runtime/contracts/clock.ts'
+import type { StepRecord } from '../history/history.ts'
+import type { RunLog } from '../history/run-log.ts'
+import type { Flow } from '../types.ts'
+import type { History } from '../history/history.ts'
 
 export type WorkflowBody = (flow: Flow, input: unknown) => unknown
 
@@ -65,6 +67,11 @@ export class Replayer {
     return isRewound === true ? undefined : patches?.values().find((name) => !execution.patches.has(name))
   }
 
+  /** A second replayer for the same run. It records nothing. */
+  another(): Replayer {
+    return new Replayer(this.#log, this.#body, this.#clock, { ...this.#owner, rejected() {} })
+  }
+
   /** A replayer for the same run, had these waits not received their signals. It records nothing. */
   without(loans: readonly string[]): Replayer {
     const history = copyHistory(this.#log.history)
@@ -78,4 +85,11 @@ export class Replayer {
     await drainMicrotasks(this.#clock)
     return true
   }
+}
+
+/** The first recorded ask for which the run must pause, because the code now computes another payload. */
+export function alteredAskOf(history: History, execution: Execution): StepRecord | undefined {
+  return history.abort === undefined && rulesOf(history).pausesAtChangedAsks
+    ? execution.alteredAsks[0]
+    : undefined
 }

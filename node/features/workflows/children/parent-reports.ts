@@ -2,13 +2,13 @@
 //
 // A report is a reliable message with the whole result, and commits together with the removal of its parent from the
 // list. Only a window of reports is unacknowledged at a time, which bounds a commit and the outbox.
-import { localRef } from '../../../runtime/messaging/ref.ts'
-import { hasEnded, isActive, parentsBesides } from './history.ts'
-import { workflowValueBytesMax } from './run-log.ts'
-import type { Durable } from '../../../runtime/durable/durable.ts'
+import { localRef } from '../../../../runtime/messaging/ref.ts'
+import { hasEnded, isActive, parentsBesides } from '../history/history.ts'
+import { workflowValueBytesMax } from '../history/run-log.ts'
+import type { Durable } from '../../../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
-import type { History, WaitingParent, WorkflowSelf } from './history.ts'
-import type { RunLog } from './run-log.ts'
+import type { History, WaitingParent, WorkflowSelf } from '../history/history.ts'
+import type { RunLog } from '../history/run-log.ts'
 
 /** Parents to which one run reports its end. Further ones stay in memory and keep asking. */
 export const reportedParentsMax = 10_000

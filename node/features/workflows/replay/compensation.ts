@@ -1,15 +1,20 @@
 // Decides what an aborted run must undo next, and how it ends.
-import { hasCompensation } from './steps/step-request.ts'
-import { Fault } from '../../../runtime/faults/fault.ts'
-import { isOpen, parentMetadata } from './history.ts'
-import type { FaultRecord } from '../../../runtime/faults/fault.ts'
+import { hasCompensation } from '../steps/step-request.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isOpen, parentMetadata } from '../history/history.ts'
+import { failedCompensations } from '../history/phase.ts'
+import { rulesOf } from '../history/rules.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 import type { Execution } from './execution.ts'
-import type { StepRequest } from './steps/step-request.ts'
-import type { History, HistoryEvents, StepRecord } from './history.ts'
-import type { RunLog } from './run-log.ts'
+import type { StepRequest } from '../steps/step-request.ts'
+import type { History, HistoryEvents, StepRecord } from '../history/history.ts'
+import type { RunLog } from '../history/run-log.ts'
 
 /** How the fault `compensation-failed` begins. The index of runs has the text of a fault, and not its code. */
 export const compensationFailedText = 'Cannot undo'
+
+/** With the key of a step, the key of its compensation. */
+export const compensationPrefix = 'compensation:'
 
 /** Whether an aborted run can undo an unrecorded step, or need not. */
 export function needsNoResult(execution: Execution, { key, blocked, kind }: StepRecord): boolean {
@@ -22,8 +27,48 @@ export function uncertainStep(log: RunLog, execution: Execution): StepRecord | u
   const { history } = log
   const undecided = stepThatMayNeedUndoing(history, execution)
   if (undecided !== undefined) return undecided
-  const lasting = lastingStep(history, execution)
+  const lasting = lastingStep(history, execution) ?? effectsInTheWay(history, execution)[0]
   return lasting !== undefined && nextCompensation(log, execution) !== undefined ? lasting : undefined
+}
+
+/** The steps of an aborted run whose effects would stay, although an earlier or parallel step is about to be undone. */
+export function effectsInTheWay(history: History, execution: Execution): StepRecord[] {
+  const { abort, steps } = history
+  if (abort === undefined || !rulesOf(history).pausesBehindEffects) return []
+  if (steps.values().some(({ kind }) => kind === 'compensation')) return []
+  const undone = stepsToUndo(history, execution).map(({ request }) => request)
+  return effectsAfter(history, execution, undone.toArray())
+}
+
+/** The steps that would pause this run if it failed or were cancelled after them. Nothing follows its very last step. */
+export function unguardedSteps(history: History, execution: Execution): StepRecord[] {
+  const undoable = execution.inOrder.filter(
+    (request) => hasCompensation(request) && history.steps.get(request.key)?.status === 'completed',
+  )
+  const lastKey = execution.pending.length === 0 ? history.finished.at(-1) : undefined
+  return effectsAfter(history, execution, undoable).filter(({ key }) => key !== lastKey)
+}
+
+/** The lasting effects, except those that the function had seen before it requested any of these steps. */
+function effectsAfter(
+  history: History,
+  execution: Execution,
+  requests: readonly StepRequest[],
+): StepRecord[] {
+  if (requests.length === 0) return []
+  const firstTurn = Math.min(...requests.map(({ key }) => execution.turnOf(key)))
+  const earlier = new Set(history.finished.slice(0, firstTurn))
+  return lastingEffects(history, execution).filter(({ key }) => !earlier.has(key))
+}
+
+/** The steps that have taken effect, have no compensation and need one, and about which no operator has decided. */
+function lastingEffects({ steps }: History, execution: Execution): StepRecord[] {
+  return [...steps.values()].filter(({ key, status, blocked, changedNothing, hadEffect }) => {
+    const request = execution.requests.get(key)
+    if (request?.kind !== 'step' || hadEffect !== undefined) return false
+    if (hasCompensation(request) || request.options.needsCompensation === false) return false
+    return status === 'completed' ? changedNothing !== true : blocked === 'unrecorded'
+  })
 }
 
 /**
@@ -77,52 +122,51 @@ function mayHaveEffect({ attempts, fault }: StepRecord): boolean {
   return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true
 }
 
-/** The unfinished compensation of the step that took effect last. A run that completes undoes what its function has not seen. */
-export function nextCompensation(log: RunLog, execution: Execution): StepRequest | undefined {
-  const { steps, finished, abort } = log.history
+/** The steps whose compensation is unfinished, the latest first. A run that completes undoes what its function has not seen. */
+function* stepsToUndo(
+  { steps, finished, abort }: History,
+  execution: Execution,
+): Generator<{ readonly request: StepRequest; readonly step: StepRecord }, undefined> {
   const unrecorded = execution.pending.filter(({ key }) => {
     const step = steps.get(key)
     return step?.blocked === 'unrecorded' || step?.hadEffect === true
   })
-  for (const stepKey of [...finished, ...unrecorded.map(({ key }) => key)].toReversed()) {
-    const key = `compensation:${stepKey}`
+  for (const key of [...finished, ...unrecorded.map((request) => request.key)].toReversed()) {
     const [request, step, compensation] = [
-      execution.requests.get(stepKey),
-      steps.get(stepKey),
+      execution.requests.get(key),
       steps.get(key),
+      steps.get(compensationPrefix + key),
     ]
     if (request === undefined || step === undefined || !hasCompensation(request)) continue
-    const isKept = abort === undefined && !execution.abandoned.has(stepKey)
+    const isKept = abort === undefined && !execution.abandoned.has(key)
     if ((step.status === 'failed' || isKept) && step.hadEffect !== true) continue
-    if (compensation !== undefined && !isOpen(compensation)) continue
-    const { name, options } = request
-    return {
-      key,
-      name,
-      kind: 'compensation',
-      async run(context) {
-        await (request.undo?.(context, step) ?? options.compensate?.(log.copy(step.result), context))
-      },
-      // A run that completes has no status in which it could owe a compensation.
-      options: {
-        ...options,
-        retry:
-          abort === undefined ? { attemptsMax: Infinity } : { attemptsMax: 10, ...options.compensationRetry },
-      },
-    }
+    if (compensation === undefined || isOpen(compensation)) yield { request, step }
   }
-  return undefined
 }
 
-/** Includes the children that could not undo their own steps after this run was aborted. */
-export function failedCompensations({ steps, finished, abort }: History): StepRecord[] {
-  return finished
-    .slice(abort?.visible)
-    .map((key) => steps.get(key) as StepRecord)
-    .filter(
-      ({ kind, status, fault }) =>
-        status === 'failed' && (kind === 'compensation' || fault?.code === 'compensation-failed'),
-    )
+/** The unfinished compensation of the step that took effect last. */
+export function nextCompensation(log: RunLog, execution: Execution): StepRequest | undefined {
+  const { value: next } = stepsToUndo(log.history, execution).next()
+  if (next === undefined) return undefined
+  const { request, step } = next
+  const { name, options } = request
+  return {
+    key: compensationPrefix + step.key,
+    name,
+    kind: 'compensation',
+    async run(context) {
+      await (request.undo?.(context, step) ??
+        options.compensate?.(log.copy((step.corrected ?? step).result), context))
+    },
+    // A run that completes has no status in which it could owe a compensation.
+    options: {
+      ...options,
+      retry:
+        log.history.abort === undefined
+          ? { attemptsMax: Infinity }
+          : { attemptsMax: 10, ...options.compensationRetry },
+    },
+  }
 }
 
 /** A child that has nothing to undo does not pause for a lasting step, so its fault leaves that decision to its parent. */
@@ -130,7 +174,9 @@ function faultForParent(history: History, execution: Execution): FaultRecord | u
   const { fault, metadata } = history
   if (fault === undefined) return undefined
   const hasLastingStep =
-    metadata?.[parentMetadata] !== undefined && lastingStep(history, execution) !== undefined
+    metadata?.[parentMetadata] !== undefined &&
+    (lastingStep(history, execution) !== undefined ||
+      (rulesOf(history).pausesBehindEffects && lastingEffects(history, execution).length > 0))
   if (hasLastingStep === (fault.details?.['hasLastingStep'] === true)) return fault
   return { ...fault, details: { ...fault.details, hasLastingStep } }
 }
@@ -153,7 +199,7 @@ export function endAfterCompensation(
     'compensation-failed',
     `${compensationFailedText} ${names} of "${path}": every attempt failed`,
     {
-      hint: 'Send "retry" once the cause is fixed, or delete the run and undo these steps manually; the status lists their faults.',
+      hint: 'Send "retry" once the cause is fixed, or undo these steps by hand and send "resume" with { undone: true }; the status lists their faults.',
       details: { reason: fault },
     },
   )

@@ -1,21 +1,22 @@
 // One in-memory execution of a workflow function: collects the steps that it requests and delivers their outcomes.
-import { transactStep } from './steps/step-transact.ts'
-import { hasCompensation } from './steps/step-request.ts'
-import { copyData } from '../../../runtime/base/copy-data.ts'
-import { askStep } from './steps/step-ask.ts'
-import { asOwner, contextOwner } from '../../../runtime/cell/context.ts'
-import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
-import { Fault } from '../../../runtime/faults/fault.ts'
-import { checkRetry } from '../patterns/retry.ts'
-import { childStep } from './child.ts'
-import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } from './faults.ts'
-import { checkQueued } from './tickets.ts'
+import { transactStep } from '../steps/step-transact.ts'
+import { hasCompensation } from '../steps/step-request.ts'
+import { copyData } from '../../../../runtime/base/copy-data.ts'
+import { askStep } from '../steps/step-ask.ts'
+import { asOwner, contextOwner } from '../../../../runtime/cell/context.ts'
+import { durableDelayMsMax } from '../../../../runtime/durable/timers/durable-timer.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
+import { checkRetry } from '../../patterns/retry.ts'
+import { childStep } from '../children/child.ts'
+import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } from '../faults.ts'
+import { checkQueued } from '../tickets.ts'
 import { watchRaces } from './races.ts'
-import { failureObservers, stepObservers } from './steps/step-failpoint.ts'
-import type { StepRequest } from './steps/step-request.ts'
-import type { Owner } from '../../../runtime/cell/context.ts'
-import type { History, StepRecord } from './history.ts'
-import type { Flow } from './types.ts'
+import { failureObservers, stepObservers } from '../steps/step-failpoint.ts'
+import { rulesOf } from '../history/rules.ts'
+import type { StepRequest } from '../steps/step-request.ts'
+import type { Owner } from '../../../../runtime/cell/context.ts'
+import type { History, StepRecord } from '../history/history.ts'
+import type { Flow } from '../types.ts'
 
 /** Signal names in one `waitForAny`. */
 export const workflowSignalNamesMax = 32
@@ -43,6 +44,7 @@ export class Execution {
     undefined
   readonly #history: History
   readonly #pending = new Map<StepRequest, Pending>()
+  readonly #turns = new Map<string, number>()
   readonly #occurrences = new Map<string, number>()
   /** The turns that started a race which has ended. */
   readonly #racedTurns = new Set<number>()
@@ -51,6 +53,8 @@ export class Execution {
   /** Undefined where an earlier version of Troupe has recorded no time. */
   #nowMs: number | undefined
   readonly #senders = new Map<string, string | undefined>()
+  /** Finished asks whose outcome went to a call with another payload, unless an operator has accepted that. */
+  readonly alteredAsks: StepRecord[] = []
   /** Completed asks whose result went to a call with another payload. */
   readonly #changedAsks: StepRecord[] = []
 
@@ -126,6 +130,11 @@ export class Execution {
     return this.#changedAsks.find((done) => unmatched.has(askOf(done)))
   }
 
+  /** How many outcomes the function had received when it made this request. */
+  turnOf(key: string): number {
+    return this.#turns.get(key) ?? 0
+  }
+
   /** The call that a record belongs to, if the function has made it. */
   requestOf({ key, target }: StepRecord): StepRequest | undefined {
     const request = this.requests.get(key)
@@ -146,6 +155,8 @@ export class Execution {
     this.delivered++
     if (fault === undefined && (step.digest ?? request.digest) !== request.digest)
       this.#changedAsks.push(step)
+    if (request.isAsk === true && step.digest !== request.digest && step.isChangeAccepted !== true)
+      this.alteredAsks.push(step)
     this.#nowMs = step.atMs === undefined ? undefined : Math.max(step.atMs, this.#nowMs ?? 0)
     if (step.kind === 'signal' && fault === undefined)
       this.#senders.set(step.signal ?? step.name, step.caller)
@@ -183,6 +194,7 @@ export class Execution {
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
     this.inOrder.push(request)
+    this.#turns.set(request.key, this.delivered)
     for (const observe of stepObservers) observe(request)
     this.#pending.set(request, { ...resolvers, turn: this.delivered })
     // The function may await this step only after it has failed.
@@ -192,9 +204,8 @@ export class Execution {
 
   /** The refusal is not recorded, so a run that has caught it must meet it again in a replay. */
   #refusesNegativeDelay(prefix: string): boolean {
-    const { countsByEntity, mayRefuseDelays, steps } = this.#history
-    // The run has started with the behaviour of 0.4.0 or later.
-    if (countsByEntity === true && mayRefuseDelays !== true) return false
+    const { steps } = this.#history
+    if (!rulesOf(this.#history).mayRefuseDelays) return false
     if (steps.has(`${prefix}:${(this.#occurrences.get(prefix) ?? 0) + 1}`)) return false
     return !this.#isAtEnd
   }

@@ -1,8 +1,9 @@
 // Describes a run for operators: the fields of its index, and its steps in time.
-import { isActive, isOpen, parentMetadata } from './history.ts'
-import { decodeKey, entityPath } from '../../../runtime/contracts/entity-key.ts'
-import type { History, StepRecord } from './history.ts'
-import type { RunDetails, RunFields, WorkflowStatus } from './types.ts'
+import { isActive, isOpen, parentMetadata } from '../history/history.ts'
+import { decodeKey, entityPath } from '../../../../runtime/contracts/entity-key.ts'
+import { phaseOf } from '../history/phase.ts'
+import type { History, StepRecord } from '../history/history.ts'
+import type { RunDetails, RunFields, WorkflowStatus } from '../types.ts'
 
 /** The whole fault is in the run's status. */
 const problemCharacters = 240
@@ -23,9 +24,15 @@ export function meets(fields: RunFields | undefined, { status, step, failing }: 
 }
 
 export function statusOf(history: History): WorkflowStatus['status'] {
-  const { status, divergence, isQueued } = history
+  const { status, isQueued } = history
   if (!isActive(history)) return status
-  if (divergence !== undefined && divergence.code !== 'workflow-diverged') return 'paused'
+  const phase = phaseOf(history)
+  const goesOn =
+    phase.kind === 'active' ||
+    (phase.kind === 'undo-failing' && phase.progress === 'retried') ||
+    // Another node may still have the code that matches.
+    (phase.kind === 'needs-fix' && phase.fault.code === 'workflow-diverged')
+  if (!goesOn) return 'paused'
   return isQueued === true ? 'queued' : status
 }
 
@@ -83,6 +90,8 @@ export function runDetails(history: History): RunDetails {
       endedMs: isOpen(step) ? undefined : (step.atMs ?? undefined),
       queue: step.status === 'waiting' ? step.ticket?.queue : undefined,
       tries: step.tries ?? [],
+      ...(step.isByOperator && { isByOperator: true }),
+      ...(step.corrected && { correctedResult: step.corrected.result }),
       ...(step.target !== undefined && { targets: targetPaths(step.name, step.target) }),
     })),
   }

@@ -1,8 +1,8 @@
 // Removes the text of errors from what a run tells an app's users. An operator finds it with `workflow show`.
-import { isShown } from '../../../runtime/faults/text-mark.ts'
-import { hiddenText, withoutCause, withReference } from '../../../runtime/faults/user-faults.ts'
-import type { QueryResult } from '../../../runtime/contracts/query.ts'
-import type { FaultRecord } from '../../../runtime/faults/fault.ts'
+import { isShown } from '../../../../runtime/faults/text-mark.ts'
+import { hiddenText, withoutCause, withReference } from '../../../../runtime/faults/user-faults.ts'
+import type { QueryResult } from '../../../../runtime/contracts/query.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
 
 /** The parts of a run's status, of its details and of their steps that can have an error. */
 interface Failing {

@@ -3,11 +3,11 @@
 // A waiting parent is named by its call: its path, its run id and the key of its step. The call that started the run
 // waits without a record, so a child with one parent writes nothing more. Any other call joins after its checks, and
 // every call leaves when it gives up. Both are idempotent, because an interrupted attempt repeats them.
-import { callOf, isActive, parentMetadata, waitingCallsOf } from './history.ts'
-import { AppClock } from '../../platform/app-clock.ts'
-import type { Host } from '../../../runtime/cell/cell.ts'
-import type { History } from './history.ts'
-import type { RunLog } from './run-log.ts'
+import { callOf, isActive, parentMetadata, waitingCallsOf } from '../history/history.ts'
+import { AppClock } from '../../../platform/app-clock.ts'
+import type { Host } from '../../../../runtime/cell/cell.ts'
+import type { History } from '../history/history.ts'
+import type { RunLog } from '../history/run-log.ts'
 
 export function mustJoin(history: History, call: string): boolean {
   return isActive(history) && !waitingCallsOf(history).has(call)

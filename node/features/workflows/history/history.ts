@@ -1,8 +1,8 @@
 // The events and the durable state of one workflow run.
-import type { Metadata } from '../../../runtime/protocol/call-message.ts'
-import type { FaultRecord } from '../../../runtime/faults/fault.ts'
-import type { Events, Self } from '../../../runtime/definitions/actor.ts'
-import type { StepAttempt, WorkflowSignal, WorkflowStatus, WorkflowStep } from './types.ts'
+import type { Metadata } from '../../../../runtime/protocol/call-message.ts'
+import type { FaultRecord } from '../../../../runtime/faults/fault.ts'
+import type { Events, Self } from '../../../../runtime/definitions/actor.ts'
+import type { StepAttempt, WorkflowSignal, WorkflowStatus, WorkflowStep } from '../types.ts'
 
 /** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */
 export const parentMetadata = 'workflow.parent'
@@ -56,6 +56,16 @@ export interface StepRecord extends WorkflowStep {
   readonly blocked?: 'unrecorded' | { readonly codeId: string } | undefined
   /** An operator's answer for a step that failed with an unknown outcome. */
   readonly hadEffect?: boolean
+  /** A completed `flow.ask` whose handler has changed nothing. */
+  readonly changedNothing?: true
+  /** An operator has accepted that the code now computes another payload for this ask. */
+  readonly isChangeAccepted?: true
+  /** What an operator has given its compensation instead of `result`. The workflow's function still gets `result`. */
+  readonly corrected?: { readonly result: unknown }
+  /** The last attempt of this compensation has met a bug, and further attempts follow. */
+  readonly hasBug?: true
+  /** An operator has completed it, and not its function. */
+  readonly isByOperator?: true
 }
 
 /** The attempt of a parent's step. */
@@ -116,6 +126,8 @@ export interface History {
   copiesInputs?: boolean | undefined
   /** Its creating messages are refused by an entity that exists. Absent before version 0.9.0. */
   createsOnce?: boolean | undefined
+  /** It has started at format level 11 or later; see `RunRules`. */
+  guardsEffects?: boolean | undefined
   generation?: number
   /** When the current generation began. Absent before version 0.4.0. */
   continuedMs?: number | undefined
@@ -141,6 +153,7 @@ export interface HistoryEvents {
     | 'mayRefuseDelays'
     | 'copiesInputs'
     | 'createsOnce'
+    | 'guardsEffects'
   >
   continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
@@ -153,7 +166,8 @@ export interface HistoryEvents {
   loanKept: string
   /** These waits are open again. */
   loansReturned: readonly string[]
-  stepSettled: Pick<StepRecord, 'key' | 'result'> & { readonly hadEffect: boolean }
+  /** An operator's word on a step. */
+  stepSettled: Pick<StepRecord, 'key' | 'result' | 'hadEffect' | 'isChangeAccepted' | 'corrected'>
   stepForgotten: string
   divergenceChanged: FaultRecord | undefined
   pauseChanged: FaultRecord | undefined
@@ -209,8 +223,19 @@ export function copyHistory(history: History): History {
 export const historyEvents: Events<History, HistoryEvents> = {
   started(
     history,
-    { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays, copiesInputs, createsOnce },
+    {
+      input,
+      runId,
+      startedMs,
+      metadata,
+      countsByEntity,
+      mayRefuseDelays,
+      copiesInputs,
+      createsOnce,
+      guardsEffects,
+    },
   ) {
+    if (guardsEffects === true) history.guardsEffects = true
     if (createsOnce === true) history.createsOnce = true
     if (copiesInputs === true) history.copiesInputs = true
     if (mayRefuseDelays === true) history.mayRefuseDelays = true
@@ -399,11 +424,6 @@ export function isOpen({ status }: WorkflowStep): boolean {
 
 export function isActive({ status }: Pick<History, 'status'>): boolean {
   return status === 'running' || status === 'compensating'
-}
-
-/** Whether the run is paused until other code is loaded. */
-export function awaitsFix({ divergence }: History): boolean {
-  return divergence?.code === 'workflow-broken' || divergence?.code === 'workflow-diverged'
 }
 
 export function hasEnded(history: Pick<History, 'status'>): boolean {

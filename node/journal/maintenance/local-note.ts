@@ -1,7 +1,7 @@
 // Small values that a node keeps in its journal. Like a checkpoint, their streams are neither replicated nor read as events.
-import { appendTo } from '../../runtime/durable/stream-writes.ts'
-import { checkpointPrefix } from './checkpoint-prefix.ts'
-import type { Durability } from '../../runtime/durable/durable-context.ts'
+import { appendTo } from '../../../runtime/durable/stream-writes.ts'
+import { checkpointPrefix } from '../checkpoint-prefix.ts'
+import type { Durability } from '../../../runtime/durable/durable-context.ts'
 
 /** No projection can have such a name. */
 function idOf(name: string): string {

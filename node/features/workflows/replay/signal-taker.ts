@@ -5,10 +5,10 @@
 // lent: the loser's callbacks run, but the signal stays stored, and a later wait takes it over unless the run has come
 // to depend on the loan.
 import type { Execution } from './execution.ts'
-import type { StepRequest } from './steps/step-request.ts'
-import type { StepRecord, StoredSignal } from './history.ts'
+import type { StepRequest } from '../steps/step-request.ts'
+import type { StepRecord, StoredSignal } from '../history/history.ts'
 import type { Replayer } from './replayer.ts'
-import type { RunLog } from './run-log.ts'
+import type { RunLog } from '../history/run-log.ts'
 
 /** A stored signal with the time at which a wait would receive it. */
 type OfferedSignal = StoredSignal & { readonly atMs: number }

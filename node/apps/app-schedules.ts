@@ -1,0 +1,135 @@
+// Sets an app's schedules at its start, and finds those that an earlier release has set and this one does not.
+// A declared one then ends. One that `start` has set keeps firing, because `start` may set it only under a condition.
+import { appInvalid } from '../platform/modules/loadable-app.ts'
+import { compiled } from '../../runtime/definitions/definition.ts'
+import { describeThrown } from '../../runtime/faults/thrown.ts'
+import { entityPath } from '../../runtime/contracts/entity-key.ts'
+import { formatLevels } from '../../runtime/contracts/format-level.ts'
+import { isCron } from '../features/patterns/cron.ts'
+import { isOutage } from '../../runtime/protocol/outage.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import { withErrand } from '../../runtime/cell/context.ts'
+import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
+import type { App } from './app.ts'
+import type { AppContext } from './app-context.ts'
+import type { CronOrigin } from '../features/patterns/cron.ts'
+import type { Errand } from '../../runtime/cell/context.ts'
+
+/** While another node still declares a schedule, or cannot be asked. */
+const recheckMs = 30_000
+const peerMethod = 'declared-schedules'
+
+export class AppSchedules {
+  /** The schedules that `start` has set in an earlier release, and not in this one. */
+  leftOver: readonly string[] = []
+  readonly #app: App
+  readonly #context: AppContext
+  readonly #types: readonly ActorDefinition[]
+  /** By path. */
+  readonly #own = new Map<string, CronOrigin['kind']>()
+
+  constructor(app: App, context: AppContext) {
+    this.#app = app
+    this.#context = context
+    this.#types = app.entities.map(({ definition }) => compiled(definition)).filter(isCron)
+  }
+
+  /** Runs the app's `start`, and notes the schedules that it sets. @throws {Fault} `app-invalid` `cron-invalid` */
+  async start(run: () => unknown): Promise<unknown> {
+    await this.#declare()
+    if (this.#types.length === 0) return await run()
+    const errand: Errand = {
+      metadata: undefined,
+      onAsk: (path, name) => {
+        const isOwnType = this.#types.some((type) => path.startsWith(`${type.name}/`))
+        if (name === 'schedule' && isOwnType && !this.#own.has(path)) this.#own.set(path, 'start')
+      },
+    }
+    try {
+      return await withErrand(errand, run)
+    } finally {
+      errand.onAsk = undefined
+    }
+  }
+
+  /** Call after `start`. Continues in the background, since an overdue job or the build of an index may take long. */
+  async reconcile(): Promise<void> {
+    const { node, clock, signal, log } = this.#context
+    if (this.#types.length === 0 || node.isHoldingWork) return
+    while (!signal.aborted) {
+      try {
+        if (node.formatLevel >= formatLevels.managedSchedules && (await this.#reconcileOnce())) return
+      } catch (error) {
+        log.debug(`Cannot compare the stored schedules yet: ${describeThrown(error).message}`)
+      }
+      await clock.sleep(recheckMs, signal).catch(() => undefined)
+    }
+  }
+
+  async #declare(): Promise<void> {
+    const { name, spec } = this.#app
+    const declared = (spec.schedules ?? []).map(({ definition, key, ...job }) => {
+      if (!this.#types.includes(compiled(definition)))
+        throw appInvalid(
+          name,
+          `the schedule "${key}" needs a definition of defineCron that is among its entities`,
+        )
+      const path = entityPath(definition, key)
+      if (this.#own.has(path)) throw appInvalid(name, `the schedule "${path}" is declared twice`)
+      this.#own.set(path, 'declared')
+      return { path, job }
+    })
+    if (this.#types.length > 0)
+      this.#context.peers.provide(peerMethod, () => declared.map(({ path }) => path))
+    if (!this.#context.node.isHoldingWork)
+      await Promise.all(declared.map(({ path, job }) => this.#ask(path, 'schedule', job)))
+  }
+
+  /** @returns whether nothing is left to do */
+  async #reconcileOnce(): Promise<boolean> {
+    const { log } = this.#context
+    for (const [path, kind] of this.#own) await this.#ask(path, 'setOrigin', { kind, app: this.#app.name })
+    const leftOver = await this.#othersSetBy('start')
+    for (const path of leftOver)
+      if (!this.leftOver.includes(path))
+        log.warn(
+          `The schedule "${path}" still fires, although its app's start no longer sets it. To end it, run "troupe ask ${path} cancel".`,
+        )
+    this.leftOver = leftOver
+    const undeclared = await this.#othersSetBy('declared')
+    if (undeclared.length === 0) return true
+    const elsewhere = await this.#declaredElsewhere()
+    const ended = undeclared.filter((path) => !elsewhere.includes(path))
+    for (const path of ended) {
+      await this.#ask(path, 'cancel', undefined)
+      log.info(`The schedule "${path}" has ended, because no running release declares it`)
+    }
+    return ended.length === undeclared.length
+  }
+
+  async #othersSetBy(kind: CronOrigin['kind']): Promise<string[]> {
+    const paths: string[] = []
+    for (const type of this.#types) {
+      const query = { where: { setBy: `${kind} ${this.#app.name}` }, limit: 1_000 }
+      const { rows } = await this.#context.node.query(type as never, query as never)
+      paths.push(...rows.map(({ key }) => entityPath(type, key)))
+    }
+    return paths.filter((path) => !this.#own.has(path))
+  }
+
+  /** A node that does not run the app declares nothing. @throws {Fault} a node cannot be asked */
+  async #declaredElsewhere(): Promise<string[]> {
+    const { cluster, peers } = this.#context
+    const lists = cluster.members().map(({ name }) =>
+      peers.call<string[]>(name, peerMethod).catch((error: unknown) => {
+        if (isOutage(error)) throw error
+        return []
+      }),
+    )
+    return (await Promise.all(lists)).flat()
+  }
+
+  #ask(path: string, name: string, payload: unknown): Promise<unknown> {
+    return refAt(this.#context.node.runtime.host, path).ask(name, payload, { retry: true })
+  }
+}

@@ -1,0 +1,136 @@
+// Makes a command that is repeated with its key change the same entities, for the same input, or refuses it.
+//
+// Each entity deduplicates by itself, but knows nothing of an attempt that went to another entity, such as one with a
+// random key. So a command claims each entity and message before it first sends that. A claim is an ask with an
+// idempotency key to an entity of Troupe's own, and expires as other keys do. A repeat reads the claims in their order.
+// It may add a claim, unless that would take the place of one for the same type and message which it has not repeated.
+import { Fault } from '../../runtime/faults/fault-class.ts'
+import { claimHolder } from '../hosting/entities/claim-holder.ts'
+import { digestOf, payloadDigest } from '../../runtime/durable/keys/digest.ts'
+import { randomId } from '../../runtime/messaging/outgoing-call.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import { setShown } from '../../runtime/faults/text-mark.ts'
+import { withErrand } from '../../runtime/cell/context.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
+import type { KeyedCall } from '../../runtime/cell/context.ts'
+
+/** The claims are spread over this many entities, which have no state. */
+const holders = 16
+
+export interface KeyedRequest {
+  readonly command: string
+  readonly caller: string
+  readonly key: string
+  readonly input: unknown
+}
+
+interface ClaimingNode {
+  readonly runtime: { readonly host: Host }
+  readonly entityManager: { readonly register: { get(type: string): unknown } }
+  entities(definition: { readonly name: string }): unknown
+}
+
+export class CallClaims implements KeyedCall {
+  readonly #node: ClaimingNode
+  readonly #request: KeyedRequest
+  readonly #attempt: string
+  /** `KIND TARGET` of each stored claim so far, both as digests. */
+  readonly #stored: string[] = []
+  /** Those that this attempt has made or repeated. */
+  readonly #own = new Set<string>()
+  /** This attempt has added a claim, so there are no further ones to read. */
+  #isAtEnd = false
+  /** Claims are read one at a time. */
+  #reading: Promise<unknown> = Promise.resolve()
+  /** Messages leave in the order of their calls. Undefined until the first change. */
+  #last: Promise<void> | undefined = undefined
+
+  constructor(node: ClaimingNode, request: KeyedRequest) {
+    this.#node = node
+    this.#request = request
+    this.#attempt = randomId(node.runtime.host.random)
+  }
+
+  before(change: Parameters<KeyedCall['before']>[0]): Promise<void> | undefined {
+    if (change === undefined) return this.#last?.then(() => undefined)
+    const types = change.paths.map((path) => path.split('/', 1).join(''))
+    const claim = `${digestOf(`${types.join()} ${change.name}`)} ${digestOf(change.paths.join())}`
+    const read = this.#reading.then(() => this.#claim(claim, change.paths.join('", "')))
+    this.#reading = read.catch(() => undefined)
+    const written = read.then(({ write }) => write)
+    return (this.#last = Promise.all([this.#last, written]).then(() => undefined))
+  }
+
+  /** @throws {Fault} `key-reused` */
+  async settled(): Promise<void> {
+    await this.#last
+  }
+
+  /** At the end of the stored claims, the next claim need not wait for this one's `write`, so they share a sync. */
+  async #claim(claim: string, target: string): Promise<{ readonly write?: Promise<void> }> {
+    const refusal = (): Fault => this.#reused(`it went to another entity than "${target}"`)
+    if (this.#isAtEnd && !this.#stored.includes(claim) && this.#mayAdd(claim)) {
+      this.#own.add(claim)
+      const write = this.#ask(this.#stored.push(claim), claim, refusal).then((stored) => {
+        // Another attempt runs at the same time.
+        if (stored.claim !== claim) throw refusal()
+      })
+      return { write }
+    }
+    while (!this.#stored.includes(claim)) {
+      const stored = await this.#ask(
+        this.#stored.length + 1,
+        this.#mayAdd(claim) ? claim : undefined,
+        refusal,
+      )
+      this.#stored.push(stored.claim)
+      this.#isAtEnd = stored.isNew
+    }
+    this.#own.add(claim)
+    return {}
+  }
+
+  #mayAdd(claim: string): boolean {
+    const kind = claim.slice(0, claim.indexOf(' '))
+    return (
+      this.#own.size === this.#stored.length ||
+      this.#stored.every((one) => this.#own.has(one) || !one.startsWith(kind))
+    )
+  }
+
+  /** @param claim is stored if the place has none; without it, such a place is refused */
+  async #ask(
+    place: number,
+    claim: string | undefined,
+    refusal: () => Fault,
+  ): Promise<{ claim: string; isNew: boolean }> {
+    const node = this.#node
+    const { command, caller, key, input } = this.#request
+    const call = digestOf(JSON.stringify([command, caller, key]))
+    if (node.entityManager.register.get(claimHolder.name) === undefined) node.entities(claimHolder)
+    const holder = refAt(node.runtime.host, `${claimHolder.name}/${call.charCodeAt(0) % holders}`)
+    const metadata = claim === undefined ? {} : { claim: `${this.#attempt} ${claim}` }
+    const options = { idempotencyKey: `${call} ${place}`, metadata, retry: true }
+    try {
+      const reply: string = await withErrand({ metadata: undefined }, () =>
+        holder.ask('claim', payloadDigest(input), options),
+      )
+      const at = reply.indexOf(' ')
+      return { claim: reply.slice(at + 1), isNew: reply.slice(0, at) === this.#attempt }
+    } catch (error) {
+      if (!Fault.is(error) || error.code !== 'key-reused') throw error
+      throw claim === undefined ? refusal() : this.#reused('it had another input')
+    }
+  }
+
+  #reused(problem: string): Fault {
+    const { command, key } = this.#request
+    const message = `Cannot repeat "${command}" with the key "${key}": an earlier call may have taken effect, and ${problem}`
+    return setShown(
+      new Fault('key-reused', message, {
+        hint: "Use a new key for a new request. In the command, derive a new entity's key from idempotencyKey.",
+      }),
+      true,
+    )
+  }
+}
