@@ -10,7 +10,7 @@ import { SystemPathGuard } from './cluster/trust/path-guard.ts'
 import { SystemRandom } from './platform/system/system-random.ts'
 import { TrustFolder, trustMissing } from './cluster/trust/trust-folder.ts'
 import { newIdSecret } from '../runtime/durable/keys/id-secret.ts'
-import { shareIdSecret } from './cluster/releases/share-id-secret.ts'
+import { storeFoundingSettings } from './cluster/releases/founding-settings.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
@@ -58,7 +58,7 @@ export async function attachCluster(
   const cluster = await open(nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
-  await shareIdSecret(cluster, idSecret)
+  await storeFoundingSettings(cluster, idSecret)
 }
 
 /** Call it first, so that a mistyped folder is not created. @throws {Fault} `trust-missing` */

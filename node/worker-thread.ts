@@ -98,9 +98,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   )
   contracts.opened?.(rootHost)
   const main = rootHost.endpoint.link(0, inside.wire)
-  followLog(runtime, { node: request.name, level: request.logLevel ?? 'silent' }, (record) =>
-    main.control('log', record),
-  )
+  followLog(runtime, { node: request.name, level: request.logLevel ?? 'silent' }, (record) => {
+    main.control('log', record)
+    // The handler that logs may never return.
+    main.flushSignals()
+  })
   inside.onConnect((id, wire) => void rootHost.endpoint.link(id, wire))
   main.control('ready', { fault: fault?.toJSON() ?? null })
   return rootHost.endpoint

@@ -15,6 +15,7 @@ import { grader, graderPath } from './course/grader.ts'
 import { store, storePath } from './store/store.ts'
 import { confineLaptops } from './service/confinement.ts'
 import { join } from 'node:path'
+import { coordinatorActor, coordinatorsPath } from './service/coordinator-actor.ts'
 import type { App, AppMetric } from 'troupe'
 import type { Coordinator } from './service/coordinator.ts'
 
@@ -37,6 +38,14 @@ export const app: App = defineApp({
   actors: [avatar],
   // The store stays in the main thread, where a learner's script cannot delay it.
   singletons: { [storePath]: { definition: store, place: 'main' }, [graderPath]: grader },
+  perNode: {
+    [coordinatorsPath]: {
+      definition: coordinatorActor,
+      place: 'main',
+      restart: 'permanent',
+      backoff: { minMs: 100, maxMs: 5_000 },
+    },
+  },
   config,
   roles: {
     player: { summary: 'plays and programs avatars' },

@@ -24,6 +24,7 @@ const archiveIntervalMs = 3_600_000
 export const app: App = defineApp({
   name: 'gateway',
   summary: 'Route model calls with fallback, budgets, redaction and caching.',
+  isConfidential: true,
   requires: ['identity'],
   entities: [
     { definition: storedResponse, idleMs: 10_000 },

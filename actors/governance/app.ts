@@ -7,9 +7,9 @@ import { settingsCommands } from './commands/settings.ts'
 import { config } from './config.ts'
 import { registryPath } from './message-policy.ts'
 import { Poller } from './poller.ts'
-import { proposal } from './proposal.ts'
+import { proposal, voter } from './proposal.ts'
 import { registry } from './registry.ts'
-import { pathOfVoter, voter } from './voter.ts'
+import { pathOfVoter } from './voter.ts'
 import { verifyProposal } from './voting/verify.ts'
 import type { App } from 'troupe'
 
@@ -32,7 +32,7 @@ export const app: App = defineApp({
     return poller
   },
   stop: ({ state }) => state.stop(),
-  pathOf: pathOfVoter,
+  pathOf: (name, context) => pathOfVoter(voter, name, context),
   commands: [...proposalCommands, ...settingsCommands],
   metrics: ({ state }) => [
     metric('governance_open_proposals', 'Open proposals in the cluster.', state.openProposals),

@@ -6,13 +6,14 @@ import { fingerprint } from '../shared/ml-dsa.ts'
 import { object } from '../shared/schemas.ts'
 import { clusterKey } from 'troupe/identity'
 import { registryPath } from './message-policy.ts'
-import { proposal } from './proposal.ts'
+import { proposal, voter } from './proposal.ts'
 import { registry } from './registry.ts'
 import { asJson } from './requests.ts'
-import { parseBallot, signBallot } from './voting/ballot.ts'
+import { parseBallot } from './voting/ballot.ts'
 import { plainName, read, shorten } from './voting/input.ts'
 import { hostedKey } from './voting/keys.ts'
-import type { RefOf, Self } from 'troupe'
+import { castBallot } from './voter.ts'
+import type { Node, RefOf, Self } from 'troupe'
 import type { GovernanceSettings } from './changes.ts'
 import type { ProposalFilter } from './registry.ts'
 import type { Host } from './requests.ts'
@@ -26,6 +27,8 @@ import type {
 } from './voting/types.ts'
 
 const waitIntervalMs = 200
+/** The format level at which every node's voters know `cast`. */
+const castingLevel = 11
 const retried = { retry: true } as const
 
 export interface VoterInfo {
@@ -101,13 +104,13 @@ export class Governance {
 
   /** Votes for a person whose key the cluster holds. The caller must have authenticated that person. */
   async vote(id: string, vote: NewVote): Promise<Proposal> {
-    const { name, policy, hasOwnKey, digest } = await this.#proposal(id).ask('voter', vote.voter, retried)
-    if (hasOwnKey || policy !== undefined) {
-      throw new Fault('ballot-forbidden', `Cannot sign for "${name}": this voter signs its own ballots`, {
-        hint: hasOwnKey ? 'Use "ballot sign" and "ballot submit".' : 'A policy voter votes automatically.',
-      })
-    }
-    return this.submit(signBallot({ id, digest }, vote, hostedKey(clusterKey(this.#host), name)))
+    const { name } = await this.#proposal(id).ask('voter', vote.voter, retried)
+    const request = { proposal: id, vote: { ...vote, voter: name }, requestId: randomUUID() }
+    const host = this.#host as Host & (Pick<Self, 'node'> | Node)
+    const { formatLevel } = 'node' in host ? host.node : host
+    // A node of the previous release may host the voter, and cannot sign for a person.
+    if (formatLevel < castingLevel) return await castBallot(this.#host, this.#proposal(id), request)
+    return await (host as Pick<Self, 'entity'>).entity(voter, name).ask('cast', request, retried)
   }
 
   /** @throws {Fault} `ballot-invalid` `ballot-ineligible` `ballot-forged` `ballot-duplicate` `ballot-late` `ballot-over-budget` */

@@ -72,6 +72,11 @@ export function compileMessagePolicy(policy: MessagePolicy): (facts: MessageFact
   }
 }
 
+/** Only a rule opens an actor to untrusted nodes. `default: allow` does not, because every cluster begins with it. */
+export function opens({ effect, rule }: MessageDecision): boolean {
+  return effect === 'allow' && rule !== 'default'
+}
+
 /** Without these messages, nobody could log in, vote or receive a corrected policy. */
 function isEssential({ kind, path, message }: MessageFacts): boolean {
   if (kind === 'initial' || kind === 'trusted') return isSystemPath(path)

@@ -1,6 +1,6 @@
 // Polls the registry on each node, to enforce the current message policy and run passed commands.
 import { execute } from './executor.ts'
-import { compileMessagePolicy, registryPath } from './message-policy.ts'
+import { compileMessagePolicy, registryPath, opens } from './message-policy.ts'
 import { registry } from './registry.ts'
 import type { AppContext } from 'troupe'
 import type { MessagePolicy } from './message-policy.ts'
@@ -57,8 +57,9 @@ export class Poller {
 
   #enforce(policy: MessagePolicy): void {
     const filters = this.#app.cluster.messageFilters
-    if (policy.default === 'allow' && policy.rules.length === 0) return filters?.delete('governance')
     const decide = compileMessagePolicy(policy)
+    filters?.open('governance', (message) => opens(decide(message)))
+    if (policy.default === 'allow' && policy.rules.length === 0) return filters?.delete('governance')
     filters?.set('governance', (message) => {
       const isAllowed = decide(message).effect === 'allow'
       if (!isAllowed && message.isProbe !== true) this.deniedMessages += 1

@@ -6,10 +6,10 @@ import { registryPath } from './message-policy.ts'
 import { summaryOf, termsOf } from './proposal-state.ts'
 import { registry } from './registry.ts'
 import { asJson, isRefusal } from './requests.ts'
-import { voter } from './voter.ts'
 import { decide } from './voting/outcome.ts'
 import type { Change } from './changes.ts'
 import type { ProposalSelf } from './proposal-state.ts'
+import type { VoterDefinition } from './voter.ts'
 
 export const retryDelayMs = 1_000
 const reminderMs = 5_000
@@ -37,7 +37,7 @@ export async function advance(self: ProposalSelf): Promise<void> {
 }
 
 /** Repeats until every policy voter has voted, because a voter's node may be lost. */
-export function requestVotes(self: ProposalSelf): void {
+export function requestVotes(self: ProposalSelf, voter: VoterDefinition): void {
   const { subject, electorate } = termsOf(self.state)
   const { ballots, digest, outcome } = self.state
   const voted = new Set(ballots.map((ballot) => ballot.voter))

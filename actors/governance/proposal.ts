@@ -10,10 +10,12 @@ import { createTerms } from './terms.ts'
 import { checkBallot, eligibleVoter, parseBallot, refusal } from './voting/ballot.ts'
 import { decide } from './voting/outcome.ts'
 import { costOf } from './voting/tally.ts'
+import { defineVoter } from './voter.ts'
 import type { ProposalSelf } from './proposal-state.ts'
 import type { CommandData } from './terms.ts'
-import type { Submission } from './voter.ts'
+import type { Submission, ProposalProtocol, VoterDefinition } from './voter.ts'
 import type { Ballot, NewProposal, Proposal, ProposalRecord } from './voting/types.ts'
+import type { Ref, Self } from 'troupe'
 
 /** How long a node that runs a passed command may stay silent before the execution counts as interrupted. */
 export const executionLeaseMsMax = 30_000
@@ -93,7 +95,7 @@ export const proposal = defineActor('governance-proposal', {
       if (self.state.terms !== undefined) await advance(self)
     },
     requestVotes(self) {
-      if (self.state.terms !== undefined) requestVotes(self)
+      if (self.state.terms !== undefined) requestVotes(self, voter)
     },
 
     get: ({ state }) => viewOf(state),
@@ -105,6 +107,11 @@ export const proposal = defineActor('governance-proposal', {
     }),
   },
 })
+
+export const voter: VoterDefinition = defineVoter(
+  (host, id): Ref<ProposalProtocol> => (host as Pick<Self, 'entity'>).entity(proposal, id),
+  (host, name): string => (host as Pick<Self, 'entity'>).entity(voter, name).path,
+)
 
 function isOpen(self: ProposalSelf): boolean {
   return self.state.outcome.status === 'open' && self.now() < termsOf(self.state).subject.deadlineMs

@@ -21,6 +21,7 @@ const readOnlyCommands = /^graph (status|devices|export|chats|chat read|agents|a
 export const app: App = defineApp({
   name: 'graph',
   summary: 'Keep linked notes in sync across devices.',
+  isConfidential: true,
   actors: [agentActor],
   entities: [
     catalogActor,

@@ -56,10 +56,10 @@ export const nodeActor = defineActor('healing-node', {
   },
 })
 
-/** The loop runs wherever its store is. */
-export function pathOfName(name: string, { members }: Service): string | undefined {
+/** The loop runs wherever its store is. In a cluster, a node's name leads to the runtime's own node actor. */
+export function pathOfName(name: string, { app }: Service): string | undefined {
   if (name === loopName) return storePath
-  return members.includes(name) ? `${nodesPath}/${name}` : undefined
+  return app.cluster.isStandalone && name === app.node.name ? `${nodesPath}/${name}` : undefined
 }
 
 export function refuseStageMove({ path, node }: AppMove): false {

@@ -33,6 +33,7 @@ const refreshIntervalMs = 10_000
 export const app: App = defineApp({
   name: 'identity',
   summary: 'Manage users, tokens, policies and secrets.',
+  isConfidential: true,
   singletons: { [storePath]: store },
   actors: [page],
   config: {

@@ -119,6 +119,8 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly filtersMessages?: boolean
   /** Its users know each other by their ids, so a new service keeps login names as ids. @internal */
   readonly sharesByName?: boolean
+  /** The command `trace` shows no payload, reply or state of the app's actors. */
+  readonly isConfidential?: boolean
   /** Runs on the main thread once the app's actors have started. */
   start?(app: AppContext<C>): S | Promise<S>
   /** Folders of changing files, which backups include as a crash would leave them. @internal */
@@ -167,7 +169,7 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
     actor: { readonly path: string; readonly isSubtree: boolean },
     app: AppContext<C, NoInfer<S>>,
   ): boolean | Promise<boolean>
-  /** The path of the actor that commands such as `info`, `move` and `kill` should use for a name that is no actor's path. */
+  /** The path of the actor that the built-in commands should use for a name that is no actor's path. */
   pathOf?(name: string, app: AppContext<C, NoInfer<S>>): string | undefined | Promise<string | undefined>
   /** Carries out the command `move` for a root that the app places itself. Returns false for others; throws to refuse. */
   move?(move: AppMove, app: AppContext<C, NoInfer<S>>): boolean | Promise<boolean>
@@ -192,6 +194,7 @@ const specKeys: readonly string[] = [
   'roles',
   'filtersMessages',
   'sharesByName',
+  'isConfidential',
   'start',
   'folders',
   'checkState',

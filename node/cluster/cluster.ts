@@ -52,6 +52,7 @@ import { advanceUpgrade } from './releases/troupe-upgrade.ts'
 import { PeerCalls } from './peer-calls/peer-calls.ts'
 import { formatLevelCall, makePeerReadCouncilLog } from './consensus/council-calls.ts'
 import { spawnCall } from './peer-calls/peer-rpc-handler.ts'
+import { offerNodeActor } from './membership/node-actor.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
 import type { ClusterFacts } from '../../runtime/cluster/state/cluster-facts.ts'
@@ -186,6 +187,7 @@ export class Cluster {
     })
     this.peerRpc = this.#makePeerRpc(deps)
     this.#serveCalls(deps)
+    offerNodeActor(this, deps)
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
     this.#floor = new FloorMonitor(this)
     this.selfDrain = new SelfDrain(this, deps)

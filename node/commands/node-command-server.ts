@@ -13,11 +13,16 @@ import { nodeStats, nodeStatsName } from './admin/probes/node-stats.ts'
 import { tallies, talliesOf } from './admin/probes/message-counts.ts'
 import { CommandServer } from './command-server.ts'
 import { builtInCommands } from './built-in/registry.ts'
+import { nodeSteps, traceRequestOf } from './admin/tracing/cluster-trace.ts'
+import { threadTrace } from './admin/tracing/thread-trace.ts'
+import { isMessageStep } from './admin/tracing/step.ts'
+import { requestOf, trace } from './built-in/actors/inspect/trace.ts'
 import type { Command } from './framework/define.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { CommandNode } from './framework/context.ts'
 import type { CommandRequest } from '../hosting/thread-rpc/command-protocol.ts'
 import type { CommandRunner } from './command-server.ts'
+import type { TraceInput } from './built-in/actors/inspect/trace.ts'
 
 /** Starts serving. A member's commands are cancelled when its membership or this node's ends. */
 export function serveAdminCommands(node: CommandNode, cluster: Cluster): void {
@@ -77,9 +82,31 @@ function onNode(node: CommandNode): CommandRunner {
     },
     open(name, input, signal) {
       if (name === 'news') return nodeEvents(node, eventsProbeInput(input), signal)
+      if (name === threadTrace.name) return nodeSteps(node, traceRequestOf(input), signal)
+      if (name === trace.name)
+        return messageSteps(
+          node,
+          inputOf(trace, Object(input) as Record<string, unknown>) as unknown as TraceInput,
+          signal,
+        )
       const command = named(name, 'stream')
       return executeStreamOnNode(node, command, checkedInput(command, input), { signal, isRemote: true })
     },
+  }
+}
+
+/** A node of the previous release sends `trace` itself to the actor's node, and knows only the steps of messages. */
+async function* messageSteps(node: CommandNode, input: TraceInput, signal: AbortSignal): AsyncGenerator {
+  const ending = new AbortController()
+  let left = input.count
+  try {
+    for await (const step of nodeSteps(node, requestOf(input), AbortSignal.any([signal, ending.signal]))) {
+      if (!isMessageStep(step)) continue
+      yield step
+      if (--left === 0) return
+    }
+  } finally {
+    ending.abort()
   }
 }
 

@@ -5,6 +5,7 @@ import { paths } from './framework/dispatch/paths.ts'
 import { statisticsProbes } from './query-registry.ts'
 import { tallies } from './admin/probes/message-counts.ts'
 import { threadStatsProbe } from './admin/probes/thread-stats.ts'
+import { threadTrace } from './admin/tracing/thread-trace.ts'
 import type { AnyProbe } from './framework/dispatch/probe.ts'
 import type { StreamQuery } from './framework/dispatch/open-sources.ts'
 
@@ -16,4 +17,4 @@ export const probes: readonly AnyProbe[] = [
   ...statisticsProbes,
 ]
 
-export const streamProbes: readonly StreamQuery<never, unknown>[] = [eventsProbe]
+export const streamProbes: readonly StreamQuery<never, unknown>[] = [eventsProbe, threadTrace]

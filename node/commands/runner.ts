@@ -173,6 +173,9 @@ export class CommandRunner {
       input: auditedInput(command, { ...input, ...this.#userIds(command, input, ids) }),
       ...(attempt !== undefined && { attempt }),
     })
+    // A trace changes nothing, but shows much and may never end in an orderly way.
+    if (command.role === 'trace' && command.risk !== 'high')
+      this.#access.audit({ ...request, caller, details: audited() })
     return {
       run:
         attempt === undefined ? run : () => this.#access.recordIntent(request, caller, audited()).then(run),
@@ -188,17 +191,19 @@ export class CommandRunner {
 async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCommand[]> {
   const { builtInCommands } = await import('./built-in/registry.ts')
   const { runOnNode } = await import('./framework/dispatch/execute.ts')
-  const { resolvesName, withResolvedName } = await import('./built-in/actors/resolve-name.ts')
+  const { actorParameter, withResolvedName } = await import('./built-in/actors/resolve-name.ts')
   const bind = (command: Command): BoundCommand => ({
     ...command,
     resolveName: (given, signal) =>
-      resolvesName(command.name) ? withResolvedName(node, command.name, given, signal) : undefined,
+      actorParameter(command) === undefined ? undefined : withResolvedName(node, command, given, signal),
     run: (input, context) =>
       runOnNode(node, command, withSender(command.name, input, context.caller), {
         ...context,
-        isNameResolved: resolvesName(command.name),
-        authorizePath: (actor) =>
-          access.authorize(context.caller, accessRequest(command, { ...(input as object), actor })),
+        authorizePath: (actor, action = command.name) =>
+          access.authorize(context.caller, {
+            ...accessRequest(command, { ...(input as object), actor }),
+            action,
+          }),
       }),
   })
   return builtInCommands.map(bind)

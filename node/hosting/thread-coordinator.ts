@@ -405,6 +405,11 @@ export class ThreadCoordinator {
     return this.#spawner.placeFor(path, request)
   }
 
+  /** See `RootSpawner.placeAgain`. */
+  placeAgain(order: RootSpawnRequest, definition: RootRequest['definition']): number {
+    return this.#spawner.placeAgain(order, definition)
+  }
+
   #hashedThreads(path: string): readonly number[] {
     const kind = this.#deps.entities.register.find(path)
     return kind === undefined ? [] : this.#spawner.hashedThreads(kind)
@@ -414,10 +419,11 @@ export class ThreadCoordinator {
     return this.workerPool.slotOf(thread)
   }
 
-  /** Retires a dedicated thread once it is empty. */
+  /** Retires a dedicated thread that stays empty. */
   #emptied(thread: number): void {
     const member = this.workerPool.member(thread)
-    if (member?.kind === 'dedicated' && !member.isLost && !member.isForTrials) this.workerPool.retire(member)
+    if (member?.kind !== 'dedicated' || member.isLost || member.isForTrials) return
+    this.workerPool.vacate(member, () => this.directory.homes.countOn(thread) === 0)
   }
 
   #handleNotification(thread: number, method: string, input: unknown): void {

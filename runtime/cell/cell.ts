@@ -225,8 +225,10 @@ export interface Host {
   /** Finds the first unserializable value in a payload. */
   findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {
+    adopt(cell: Cell, hasMoved: boolean): void
     sent(cell: Cell, envelope: Envelope): void
-    handled(cell: Cell, envelope: Envelope, outcome: string): void
+    began(cell: Cell, envelope: Envelope): void
+    handled(cell: Cell, envelope: Envelope, outcome: string, reply?: unknown): void
   }
   /** Undefined if there are no entities, or if remoting activates them. */
   activator: Activator<Cell> | undefined

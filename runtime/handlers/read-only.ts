@@ -25,7 +25,7 @@ export function runReadOnly(cell: Cell, envelope: Envelope, handler: Handler): v
     return
   }
   cell.handled++
-  if ((cell.flags & traced) !== 0) host.traces.handled(cell, envelope, 'handled')
+  if ((cell.flags & traced) !== 0) host.traces.began(cell, envelope)
   workOf(cell).reading.add(envelope)
   const sinceMs =
     host.latencies === undefined || envelope.call?.window !== undefined ? undefined : host.clock.now()
@@ -86,12 +86,14 @@ function complete(cell: Cell, envelope: Envelope, outcome: Outcome, sinceMs: num
   workOf(cell).reading.delete(envelope)
   cell.atomic?.readerEnded(name)
   if ('reply' in outcome) {
+    if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, 'handled', outcome.reply)
     cell.host.operations.handled(cell, envelope, tookMs)
     if (origin !== undefined) sendReply(cell, envelope, origin, outcome.reply)
     return
   }
   classifyAppFault(outcome.error, cell.host, cell.path)
   const fault = handlerFault(outcome.error, name, cell.path)
+  if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, fault.code)
   undoDeferral(cell, envelope)
   cell.extras.faults++
   cell.extras.lastRefusal = fault

@@ -158,6 +158,7 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   if (host.isStrict && parent.parent === undefined && args !== noArgs)
     args = strictRootArgs(host, definition, args)
   const cell = new Cell({ host, parent, key }, definition, { spec, args })
+  host.traces.adopt(cell, false)
   if (name !== undefined) {
     claimName(cell, name, request.isNamedByNode === true)
     host.totals.spawned++

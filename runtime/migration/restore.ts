@@ -249,6 +249,7 @@ export function populateCell(cell: Cell, plan: Plan, context: RestoreContext): R
   const { host } = cell
   cell.incarnation = 1
   cell.flags = flagsOf(data) | (data.spec.remoteParent === undefined ? 0 : remotelySupervised)
+  host.traces.adopt(cell, true)
   cell.behaviour = plan.behaviour
   cell.state = plan.state
   if (data.isAlive) cell.self = host.makeSelf(cell)

@@ -145,6 +145,7 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
   let result: unknown
   // A stream lasts as long as its reader wants, so its duration is no latency.
   if (host.latencies !== undefined && envelope.call?.window === undefined) host.latencies.begin(cell)
+  if ((cell.flags & traced) !== 0) host.traces.began(cell, envelope)
   if (host.hasGates) noteGate(cell, envelope)
   host.current = envelope
   try {
@@ -169,7 +170,7 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
       finishWrites(cell, envelope, result)
       return
     }
-    if (applyHandlerFlags(cell, envelope)) return
+    if (applyHandlerFlags(cell, envelope, result)) return
   }
   cell.handled++
   host.operations.handled(cell, envelope, host.latencies?.end(cell, 'returned'))
@@ -331,7 +332,7 @@ function isUnsettled(cell: Cell): boolean {
 function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
   cell.flags &= ~busy
   cell.clearInFlight()
-  if ((cell.flags & (stashing | traced | replying)) === 0 || !applyHandlerFlags(cell, envelope)) {
+  if ((cell.flags & (stashing | traced | replying)) === 0 || !applyHandlerFlags(cell, envelope, reply)) {
     cell.handled++
     cell.host.operations.handled(cell, envelope, cell.host.latencies?.end(cell, 'returned'))
     if (envelope.origin !== undefined) sendReply(cell, envelope, envelope.origin, reply)
@@ -342,7 +343,7 @@ function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
   else cell.wake()
 }
 
-function applyHandlerFlags(cell: Cell, envelope: Envelope): boolean {
+function applyHandlerFlags(cell: Cell, envelope: Envelope, reply: unknown): boolean {
   const isStashed = (cell.flags & stashing) !== 0
   cell.flags &= ~stashing
   if ((cell.flags & replying) !== 0) flushReplies(cell)
@@ -350,7 +351,8 @@ function applyHandlerFlags(cell: Cell, envelope: Envelope): boolean {
     cell.host.latencies?.end(cell, 'stashed')
     addToStash(cell, envelope)
   }
-  if ((cell.flags & traced) !== 0) cell.host.traces.handled(cell, envelope, isStashed ? 'stashed' : 'handled')
+  if ((cell.flags & traced) !== 0)
+    cell.host.traces.handled(cell, envelope, isStashed ? 'stashed' : 'handled', reply)
   return isStashed
 }
 

@@ -16,6 +16,7 @@ import type { InboundRecord, RelayHint } from './lane-reader.ts'
 import type { PackedPayload } from '../codec/packed-payload.ts'
 import type { UnsentRecord } from './lane-writer.ts'
 import type { HeaderExtension } from './record.ts'
+import type { SentMessages } from './sent-messages.ts'
 
 /** Messages queued per link, about one mailbox's capacity. Further messages become dead letters. */
 export const linkMessagesWaitingMax = 100_000
@@ -71,6 +72,8 @@ export class Link {
   tag = 0
   /** Paths for which a message was returned on this link, and no fence has arrived since. */
   readonly rejected: Set<string> = new Set()
+  /** Set on a link to an untrusted node. */
+  sent: SentMessages | undefined = undefined
   readonly wire: Wire
   /** The wire for large messages; undefined if they use the main wire. */
   readonly bulk: Wire | undefined
@@ -181,6 +184,7 @@ export class Link {
       return
     }
     this.messagesSent++
+    this.sent?.add({ kind: record.tell, to: to.path, name, from: from?.path, payload })
     if (to instanceof RemoteAddress && (from === undefined || from instanceof RemoteAddress))
       this.#messages.tell(to, name, payload, from)
     else this.#messages.add(record.tell, { to, name, from }, payload)
@@ -200,6 +204,7 @@ export class Link {
       writer.addExtension({ chain: this.#ids?.chainOut(chain, this.thread) ?? chain, parcel })
     else if (parcel !== undefined) writer.addExtension({ parcel })
     this.messagesSent++
+    this.sent?.add({ kind, to: to.path, name, from: from?.path, flags, payload: body.payload })
     writer.add(kind, { to, name, from, id, timeoutMs, flags }, body.payload)
     writer.addBytes(body.bytes + body.attached)
     if (kind === record.ask) this.#messages.flushEarly()
@@ -207,6 +212,7 @@ export class Link {
 
   /** Sends a stop, or returns a stop or kill, in order with messages. */
   order(kind: number, to: Addressable, flags: number): void {
+    this.sent?.add({ kind, to: to.path, flags })
     this.#messages.add(kind, { to, flags })
   }
 
@@ -224,6 +230,7 @@ export class Link {
   }
 
   kill(to: Addressable, flags: number): void {
+    this.sent?.add({ kind: record.kill, to: to.path, flags })
     this.#signal(record.kill, { to, flags }, null)
   }
 

@@ -14,6 +14,8 @@ import * as record from '../link/record.ts'
 import { handleRpc } from '../rpc/link-rpc.ts'
 import { decodeReceived, takeBack } from './record-decoder.ts'
 import { stepName } from '../../runtime/protocol/transaction-messages.ts'
+import { SentMessages } from '../link/sent-messages.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
 import type { RecordDecoderDeps } from './record-decoder.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { InboundRecord, RelayHint } from '../link/lane-reader.ts'
@@ -40,8 +42,8 @@ export interface InboundHandlerDeps extends RecordDecoderDeps {
 
 /** Decides on messages from other nodes, which are negative numbers. */
 export interface InboundFilter {
-  /** @param isReturned the node claims that this node sent the message */
-  allows(node: number, path: string, message: Message, isReturned: boolean): boolean
+  isTrusted(node: number): boolean
+  allows(node: number, path: string, message: Message): boolean
   /** Whether the receiver must be told that the message comes from an untrusted node. */
   isUntrusted(node: number, message: Message): boolean
   /** Whether `allows` needs the payload of a message with this name. Otherwise it may get a `PackedPayload`. */
@@ -59,6 +61,20 @@ export class InboundHandler {
     this.#relay = new PayloadRelay(deps)
   }
 
+  /** Call it before anything is sent on a new link. */
+  opening(link: Link): void {
+    if (!isNode(link.thread) || this.filter?.isTrusted(link.thread) !== false) return
+    const { host, router } = this.#deps
+    const drain = (path: string): void => {
+      const route = router.routes.get(path)
+      if (route?.link === link) router.drain(route)
+    }
+    link.sent = new SentMessages({
+      refAt: (path) => refAt(host, path),
+      fence: (paths) => host.clock.soon(() => paths.forEach(drain)),
+    })
+  }
+
   take(link: Link, received: InboundRecord<RemoteAddress>): void {
     const { router, replyRouter, rpc } = this.#deps
     const { kind, to, id, payload } = received
@@ -70,14 +86,17 @@ export class InboundHandler {
     else if (to === undefined) return
     else if (kind <= record.kill) {
       if (isMessage(kind)) link.messagesRead++
-      const marked = isMessage(kind) && isNode(link.thread) ? this.#marked(link, received) : received
-      if ((received.flags & record.returnedFlag) === 0) this.#takeMessage(link, to, marked)
-      else this.#takeReturned(link, to, marked)
+      if ((received.flags & record.returnedFlag) !== 0) this.#takeReturned(link, to, received)
+      else this.#takeMessage(link, to, this.#marked(link, received))
     } else if (kind === record.fence) router.fence(link, to)
-    else if (kind === record.fenceAck) router.acknowledged(link, to.path)
+    else if (kind === record.fenceAck) {
+      link.sent?.confirm(to.path)
+      router.acknowledged(link, to.path)
+    }
   }
 
   #marked(link: Link, received: InboundRecord<RemoteAddress>): InboundRecord<RemoteAddress> {
+    if (!isMessage(received.kind) || !isNode(link.thread)) return received
     const isUntrusted = this.filter?.isUntrusted(link.thread, received) === true
     if (isUntrusted || this.filter?.readsPayload(received.name) === true)
       received.payload = this.#relay.unpacked(received.payload)
@@ -125,12 +144,14 @@ export class InboundHandler {
     else router.receive(link, routed)
   }
 
-  /** A peer could invent a return, so it is checked like a message from that peer. */
-  #takeReturned(link: Link, to: RemoteAddress, received: InboundRecord<RemoteAddress>): void {
-    const isPeer = isNode(link.thread)
-    received.payload = this.#relay.unpacked(received.payload)
-    if (!isPeer) return takeBack(this.#deps, link, { ...received, to })
-    const reason = this.#isSenderValid(0, received) ? this.#denial(link, to, received) : 'sender-elsewhere'
+  /** An untrusted node could invent a return, so one that this node did not send counts as that node's own message. */
+  #takeReturned(link: Link, to: RemoteAddress, returned: InboundRecord<RemoteAddress>): void {
+    returned.payload = this.#relay.unpacked(returned.payload)
+    if (!isNode(link.thread)) return takeBack(this.#deps, link, { ...returned, to })
+    const isOwn = link.sent?.take({ ...returned, to: to.path, from: returned.from?.path }) ?? true
+    const received = isOwn ? returned : this.#marked(link, returned)
+    const denial = isOwn ? undefined : this.#denial(link, to, received)
+    const reason = this.#isSenderValid(0, received) ? denial : 'sender-elsewhere'
     takeBack(this.#deps, link, { ...received, to, flags: received.flags | record.fromPeerFlag }, reason)
   }
 
@@ -145,10 +166,7 @@ export class InboundHandler {
     received: InboundRecord<RemoteAddress>,
   ): 'message-denied' | undefined {
     const message = received.kind < record.stop ? received : (signalMessages.get(received.kind) ?? received)
-    const isReturned = (received.flags & record.returnedFlag) !== 0
-    return this.filter?.allows(link.thread, to.path, message, isReturned) === false
-      ? 'message-denied'
-      : undefined
+    return this.filter?.allows(link.thread, to.path, message) === false ? 'message-denied' : undefined
   }
 
   /** The local cell, unless earlier messages for it may still be on a route. Cached on the address. */

@@ -16,6 +16,7 @@ export function confineLaptops(app: AppContext<Config>): void {
     if (kind === 'local' && isConfined()) return path === 'governance/registry' && message === 'poll'
     return isTrusted({ kind }) || !protectedPaths.test(path)
   })
+  cluster.messageFilters.open('academy', ({ kind }) => kind === 'local' && !isConfined())
 
   let reported = new Set<string>()
   app.upkeep(reviewIntervalMs, 'review what untrusted nodes can reach', () => {

@@ -16,6 +16,7 @@ import { applyFiles, readFiles, scanFolder } from './entity-files.ts'
 import { findAvatarPath, moveAvatar } from './operator-moves.ts'
 import { serveJoinTokens } from './registry.ts'
 import { uploadUsage } from './upstream.ts'
+import { coordinatorsPath, seats, supervised } from './coordinator-actor.ts'
 import type { AppContext, AppMove, FaultRecord } from 'troupe'
 import type { Config } from '../config.ts'
 import type { Principal } from '../world/world.ts'
@@ -84,7 +85,7 @@ export class Service {
         'Set both, or neither.',
       )
     this.#savePublicKey()
-    app.upkeep(250, 'start the coordinator', () => this.#followStore())
+    seats.set(config, this)
     if (!this.#isTrusted) return
     peers.provide('request', (request: Request) => this.#handle(request))
     peers.provide('joinTokens', (id?: string) => serveJoinTokens(cluster, id))
@@ -136,10 +137,17 @@ export class Service {
 
   /** @throws {Fault} `avatar-unknown` */
   async pathOf(name: string): Promise<string | undefined> {
+    const { cluster, node } = this.#app
+    if (name === coordinatorsPath) return `${name}/${cluster.homeOf(storePath)?.node ?? node.name}`
     return name.includes('/') ? undefined : ((await this.request('find avatar', system, name)) as string)
   }
 
   async move(move: AppMove): Promise<boolean> {
+    if (move.path.startsWith(`${coordinatorsPath}/`)) {
+      // The coordinator follows its store.
+      await this.#app.call('move', { actor: storePath, to: move.node, dryRun: move.isDryRun })
+      return true
+    }
     if (!move.path.startsWith(avatarPath(''))) return false
     await this.request('move avatar', system, move)
     return true
@@ -176,7 +184,7 @@ export class Service {
 
   async #handle(request: Request): Promise<Response> {
     if (!this.#app.cluster.mayAct) unavailable('this node has lost contact with the cluster')
-    const coordinator = (await this.#followStore()) ?? unavailable('its store has moved')
+    const coordinator = (await this.followStore()) ?? unavailable('its coordinator is moving or restarting')
     try {
       const handler =
         this.#handlers.get(request.name) ??
@@ -196,17 +204,20 @@ export class Service {
   }
 
   /** Opens or closes the coordinator, so that it runs exactly where the store does. */
-  async #followStore(): Promise<Coordinator | undefined> {
+  async followStore(): Promise<Coordinator | undefined> {
     this.#savePublicKey()
     const epoch = this.#app.cluster.homeOf(storePath)?.epoch
-    if (this.#app.signal.aborted) return undefined
-    if (!this.#hostsStore || epoch !== this.#storeEpoch || this.coordinator?.signal.aborted === true) {
-      this.coordinator?.close()
-      this.coordinator = undefined
-    }
+    if (this.#app.signal.aborted || !supervised.has(this.#app.config)) return undefined
+    if (!this.#hostsStore || epoch !== this.#storeEpoch || this.coordinator?.signal.aborted === true)
+      this.closeCoordinator()
     if (this.coordinator !== undefined || !this.#hostsStore) return this.coordinator
     this.#opening ??= this.#open(epoch).finally(() => (this.#opening = undefined))
     return this.#opening
+  }
+
+  closeCoordinator(): void {
+    this.coordinator?.close()
+    this.coordinator = undefined
   }
 
   async #open(epoch: number | undefined): Promise<Coordinator> {

@@ -4,7 +4,7 @@ import { Fault, defineCommand, param } from 'troupe'
 import { jsonCheckedLater } from '../../shared/checked-later.ts'
 import { findNamed, parseChange } from '../changes.ts'
 import { governance } from '../governance.ts'
-import { compileMessagePolicy, parseMessagePolicy, registryPath } from '../message-policy.ts'
+import { compileMessagePolicy, parseMessagePolicy, registryPath, opens } from '../message-policy.ts'
 import { registry } from '../registry.ts'
 import { asJson } from '../requests.ts'
 import { runContract } from '../voting/scripts.ts'
@@ -174,8 +174,13 @@ async function checkMessage(
       : parseMessagePolicy(await parsePolicyFile(file))
   const decide = compileMessagePolicy(policy)
   const rows = []
-  for (const sender of cluster.messageFilters?.senders() ?? [])
-    rows.push({ ...decide({ ...sender, ...message }), ...sender })
+  for (const sender of cluster.messageFilters?.senders() ?? []) {
+    const decision = decide({ ...sender, ...message })
+    const isUntrusted = sender.kind === 'local' || sender.kind === 'proxy'
+    const isClosed = isUntrusted && cluster.messageFilters?.isOpenByDefault(message.path) === false
+    const isDenied = isClosed && decision.effect === 'allow' && !opens(decision)
+    rows.push({ ...(isDenied ? ({ effect: 'deny', rule: 'built-in' } as const) : decision), ...sender })
+  }
   return rows
 }
 

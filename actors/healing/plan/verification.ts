@@ -37,7 +37,9 @@ export function trackProgress(progress: Progress, incident: Incident, analysis: 
 function trackSymptom(progress: Progress, incident: Incident, analysis: Analysis): Progress {
   const { cause, status } = incident
   const finding = analysis.findings.find((one) => keyOf(one) === keyOf(cause))
-  const isStale = cause.kind !== 'service-errors' && analysis.stale.includes((finding ?? cause).node)
+  // Membership says whether a node is down, and a member that runs no healing app never sends a sample.
+  const needsSamples = cause.kind !== 'service-errors' && cause.kind !== 'node-down'
+  const isStale = needsSamples && analysis.stale.includes((finding ?? cause).node)
   if (isStale || (finding?.kind === 'pool-overload' && finding.isReportOnly === true)) return progress
   if (finding !== undefined) {
     const isImproving = finding.value < (progress.finding?.value ?? 0)

@@ -151,7 +151,9 @@ export class ClusterView {
   }
 
   /** Undefined on a standalone node, which receives no messages from others. */
-  get messageFilters(): Pick<MessageFilters, 'set' | 'delete' | 'senders'> | undefined {
+  get messageFilters():
+    | Pick<MessageFilters, 'set' | 'delete' | 'open' | 'isOpenByDefault' | 'senders'>
+    | undefined {
     return this.#node.cluster?.messageFilters
   }
 

@@ -34,7 +34,7 @@ export function exposuresOf(
     return {
       node: member.name,
       message: `The untrusted node ${member.name} can reach the data of ${reached.map(({ name }) => name).join(', ')}`,
-      hint: `Set ${member.kind === 'local' ? 'academy.laptops=confined on every node, or ' : ''}a message policy.`,
+      hint: `Run the app governance, and give "message-policy set" the rule { effect: deny, kind: [local, proxy] }${member.kind === 'local' && apps.has('academy') ? ', or set academy.laptops=confined on every node' : ''}.`,
     }
   })
 }

@@ -1,14 +1,18 @@
 // Lets apps allow or deny each message that this node receives from another node.
+//
+// A closed cluster also denies every message of an untrusted node, unless something has opened its receiver.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { ackName, onceName, reliableName } from '../../../runtime/protocol/system-messages.ts'
 import { callName, isControl } from '../../../runtime/protocol/call-message.ts'
 import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
 import { stepName } from '../../../runtime/protocol/transaction-messages.ts'
+import { nodeActorPath } from '../../hosting/directory/spawn-request.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
 import type { Message } from '../../../runtime/protocol/call-message.ts'
 import type { InboundFilter } from '../../../transports/routing/inbound.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 
 export interface SendingNode {
   readonly node: string
@@ -31,21 +35,29 @@ export type MessageFilter = (message: RemoteMessage) => boolean
 
 interface FilteredCluster {
   readonly id: string
-  readonly facts: { member(number: number): Member | undefined; members(): Iterable<Member> }
+  readonly facts: Pick<ClusterFacts, 'member' | 'members' | 'setting' | 'under'>
 }
+
+/** A cluster setting, which a new cluster gets when it is founded. */
+export const closedSetting = { key: 'troupe.untrusted', value: 'closed' } as const
+
+type FilterDeps = Pick<ClusterDeps, 'coordinator' | 'definitions' | 'entityManager' | 'name'>
 
 const wrapperNames: readonly string[] = [reliableName, callName, onceName]
 
 export class MessageFilters implements InboundFilter {
   readonly #cluster: FilteredCluster
   readonly #filters = new Map<string, MessageFilter>()
+  readonly #openings = new Map<string, MessageFilter>()
+  #deps: FilterDeps | undefined
 
   constructor(cluster: FilteredCluster) {
     this.#cluster = cluster
   }
 
   /** A node can host actors before its apps have started, so it denies untrusted nodes until their filters are set. */
-  install({ coordinator, definitions }: Pick<ClusterDeps, 'coordinator' | 'definitions'>): void {
+  install(deps: FilterDeps): void {
+    const { coordinator, definitions } = (this.#deps = deps)
     coordinator.rootHost.endpoint.inbound.filter = this
     for (const { name, spec } of definitions.apps.values())
       if (spec.filtersMessages === true)
@@ -61,26 +73,50 @@ export class MessageFilters implements InboundFilter {
     this.#filters.delete(name)
   }
 
+  /** Lets untrusted nodes send the messages that `opens` accepts, even in a closed cluster. Filters still apply. */
+  open(name: string, opens: MessageFilter): void {
+    this.#openings.set(name, opens)
+  }
+
+  /** Whether untrusted nodes reach only what is opened to them. @internal */
+  get isClosed(): boolean {
+    return this.#cluster.facts.setting(closedSetting.key) === closedSetting.value
+  }
+
+  /** Whether an untrusted node may reach the actor although nothing has opened it. */
+  isOpenByDefault(path: string): boolean {
+    if (!this.isClosed || this.#deps === undefined) return !this.isClosed
+    const { coordinator, definitions, entityManager } = this.#deps
+    const definition =
+      coordinator.directory.homes.under(path)?.order.definition ??
+      this.#cluster.facts.under(path)?.definition.replace(/@\d+$/, '') ??
+      entityManager.register.find(path)?.definition.name
+    return definition !== undefined && definitions.allowsUntrustedNodes(definition)
+  }
+
   /** The members as filters see them. */
   senders(): SendingNode[] {
     return Array.from(this.#cluster.facts.members(), (member) => this.#describe(member))
   }
 
-  /** An untrusted node could invent a return, so it must be allowed to send the message itself. */
-  allows(node: number, path: string, message: Message, isReturned: boolean): boolean {
-    if (this.#filters.size === 0) return true
+  isTrusted(node: number): boolean {
+    const member = this.#cluster.facts.member(-node)
+    return member !== undefined && isTrusted(member)
+  }
+
+  allows(node: number, path: string, message: Message): boolean {
+    if (this.#filters.size === 0 && (this.isTrusted(node) || !this.isClosed)) return true
     // These continue an exchange that was allowed, and name it by its ID.
     if (isControl(message.name) || message.name === ackName) return true
     const name = innermostName(message)
     const sender = this.#cluster.facts.member(-node)
     if (name === undefined || sender === undefined) return false
-    return (isReturned && isTrusted(sender)) || this.#accepts(sender, path, name)
+    return this.#accepts(sender, path, name)
   }
 
   /** The runtime's other messages reach no handler, so they need no mark. */
   isUntrusted(node: number, { name }: Message): boolean {
-    const sender = this.#cluster.facts.member(-node)
-    if (sender !== undefined && isTrusted(sender)) return false
+    if (this.isTrusted(node)) return false
     return !name.startsWith('$') || wrapperNames.includes(name) || name === stepName
   }
 
@@ -95,7 +131,11 @@ export class MessageFilters implements InboundFilter {
   #accepts(sender: Member, path: string, message: string, marks?: Pick<RemoteMessage, 'isProbe'>): boolean {
     const remote = { path, message, ...this.#describe(sender), ...marks }
     try {
-      return this.#filters.values().every((filter) => Object.is(filter(remote), true))
+      const accepts = (filter: MessageFilter): boolean => Object.is(filter(remote), true)
+      if (!this.#filters.values().every(accepts)) return false
+      if (isTrusted(sender) || this.isOpenByDefault(path)) return true
+      const asksStatus = message === 'status' && path === nodeActorPath(this.#deps?.name ?? '')
+      return asksStatus || this.#openings.values().some(accepts)
     } catch {
       return false
     }

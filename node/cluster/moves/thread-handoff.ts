@@ -22,16 +22,16 @@ export class ThreadHandoff {
   }
 
   /**
-   * Moves a newly arrived root to its thread, keeping it paused until then. @param thread null selects the least
-   * loaded thread
+   * Moves a newly arrived root to its thread, keeping it paused until then. @param thread null selects the root's own
+   * place, or else the least loaded thread
    */
   handOff({ top: rootPath, order }: HomeEntry, root: Cell, thread: number | null): void {
     const { coordinator, definitions } = this.#deps
     const definition = definitions.get(order.definition)
-    const slot = thread ?? coordinator.slotOf(coordinator.placeFor(rootPath, { definition, wish: 'auto' }))
+    const slot = thread ?? coordinator.slotOf(coordinator.placeAgain(order, definition))
     if (slot === 0) return
     pauseSubtree(root)
-    const handoff = coordinator.move(rootPath, slot).then(
+    const handoff = coordinator.move(rootPath, slot, undefined, thread === null).then(
       () => undefined,
       (error: unknown) => this.#onFailure(rootPath, root, error),
     )

@@ -3,13 +3,15 @@ import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { specBytesMax } from '../../../runtime/cluster/state/home.ts'
+import { keptPlace } from '../../hosting/directory/spawn-request.ts'
 import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
 export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {
-  const { path, definition, version, args, options, owner } = request
+  const { path, definition, version, args, options, owner, place } = request
   const encoder = new Encoder({ isWhole: true })
-  const admitted = encoder.admit([definition, version, args, options, owner ?? null], `spawn "${path}"`)
+  const spec = [definition, version, args, options, owner ?? null, ...(place === undefined ? [] : [place])]
+  const admitted = encoder.admit(spec, `spawn "${path}"`)
   const { bytes } = encoder.encode([admitted], 1)
   if (bytes.byteLength <= specBytesMax) return bytes.slice()
   throw new Fault(
@@ -25,6 +27,7 @@ type Spec = [
   args: unknown[],
   options: RootSpawnRequest['options'],
   owner: string | null,
+  place?: unknown,
 ]
 
 /**
@@ -38,9 +41,10 @@ export function decodeSpawnSpec(
   refAt: (path: string) => unknown,
 ): RootSpawnRequest {
   const [spec] = new Decoder({ refAt }).decode(home.spec, [])
-  const [definition, version, args, options, owner] = spec as Spec
+  const [definition, version, args, options, owner, stored] = spec as Spec
   if (`${definition}@${version}` !== home.definition) throw mismatched(home, `${definition}@${version}`)
-  const rest = { path: home.top, definition, version, args, options, epoch }
+  const place = keptPlace(stored)
+  const rest = { path: home.top, definition, version, args, options, epoch, ...(place && { place }) }
   return owner === null ? rest : { ...rest, owner }
 }
 

@@ -25,10 +25,8 @@ export interface CommandContext {
   readonly progress?: ((done: number, all: number) => void) | undefined
   /** The request came from another node and must not be forwarded. */
   readonly isRemote?: boolean
-  /** The input has the actor's path, so apps are not asked for it again. */
-  readonly isNameResolved?: boolean
-  /** Rejects unless the caller may run the command on the actor that another name has led to. */
-  readonly authorizePath?: (path: string) => Promise<void>
+  /** Rejects unless the caller may use that actor, for a command that finds its actors itself. Default action: its own. */
+  readonly authorizePath?: (path: string, action?: string) => Promise<void>
   /** For files that the command names; default the machine's disk. */
   readonly disk?: DurableDisk
 }

@@ -19,9 +19,6 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   /** The schema of an app command's result, or of each record. */
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
-  readonly acceptsNames?: true
-  /** Refuses such a name with the path as a hint, because a mistyped path must not reach another actor. @internal */
-  readonly explainsNames?: boolean
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined
   /** The input must come from `inputOf`. */
@@ -66,10 +63,6 @@ export type Declaration<I, D> = Omit<CommandMetadata, 'risk' | 'examples'> &
   Presentation<I, D> &
   Execution<I, D> & {
     readonly parameters?: Parameters<I>
-    /** Its parameter `actor` may also be a name that an app resolves. */
-    readonly acceptsNames?: true
-    /** Refuses such a name with the path as a hint, because access is checked by path. @internal */
-    readonly explainsNames?: boolean
     /** When it runs in a main thread: the actor whose node should run it. */
     subject?(input: I): string | undefined
   }

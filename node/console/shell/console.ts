@@ -10,7 +10,7 @@ import { OK } from './outcome.ts'
 import { envelopeOf, renderResult, StreamRenderer, viewOf } from './renderer.ts'
 import { tokensOf } from '../parser/tokens.ts'
 import { invariant } from '../../../runtime/base/invariant.ts'
-import { resolvesName, withResolvedName } from '../../commands/built-in/actors/resolve-name.ts'
+import { withResolvedName, actorParameter } from '../../commands/built-in/actors/resolve-name.ts'
 import { runOnNode } from '../../commands/framework/dispatch/execute.ts'
 import { withEncodedKey, withStoredKey } from '../../commands/built-in/actors/plain-key.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -191,14 +191,13 @@ export class Console implements Shell {
     }
     const decoding = command.runsIn === 'console' ? undefined : withStoredKey(this.node, input)
     if (decoding !== undefined) input = await decoding
-    const isNameResolved = command.runsIn !== 'console' && resolvesName(command.name)
-    if (isNameResolved) input = await withResolvedName(this.node, command.name, input, signal)
+    if (command.runsIn !== 'console' && actorParameter(command) !== undefined)
+      input = await withResolvedName(this.node, command, input, signal)
     const run = (given: unknown, context: CommandContext): unknown =>
       command.runsIn === 'console'
         ? command.run(given, { ...context, shell: this } as never)
         : runOnNode(this.node, command, withEncodedKey(this.node, given), {
             ...context,
-            isNameResolved,
             disk: this.#durableDisk,
           })
     const call = { name: command.name, view, input, run }

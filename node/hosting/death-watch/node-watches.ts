@@ -22,6 +22,7 @@ export interface NodeWatchesDeps {
   activator(): ThreadedActivator<Home> | undefined
   /** The exit of the last local root at this path, unless the name was reused here. */
   endOf(rootPath: string): Exit | undefined
+  startOnDemand?(path: string): void
   /** How the last one at a path ended. */
   lastExitAt(path: string): Exit
   tellEnd(watcher: string, path: string, exit: Exit): void
@@ -49,6 +50,7 @@ export class NodeWatches {
   }
 
   watch(path: string, watcher: RemoteWatcher): void {
+    this.#deps.startOnDemand?.(path)
     if (this.#table.add(path, watcher, this.#claimOf(path))) this.#observe(path)
   }
 
@@ -61,6 +63,7 @@ export class NodeWatches {
    * cluster before resolving again, or the two nodes would keep asking each other.
    */
   watchFor(node: number, { path, id, claim }: ThreadNotifications['observe']): void {
+    this.#deps.startOnDemand?.(path)
     if (this.#table.add(path, { thread: node, id }, claim)) this.#observe(path)
     const watched = this.#table.get(path)
     if (watched?.reporter?.thread !== node) return

@@ -32,6 +32,8 @@ export class NodeDirectory implements DirectoryClient {
   activator: ThreadedActivator<Home> | undefined = undefined
   /** The cluster directory; undefined on a standalone node. */
   clusterDirectory: ClusterDirectory | undefined = undefined
+  /** Called before each lookup. A root that it spawns has its home when it returns. */
+  startOnDemand: ((path: string) => void) | undefined = undefined
   readonly #rootHost: () => RootHost
   #activations = 0
   /** Exits that wait for their watcher's move. An unwatch removes its exit, which would otherwise end the next watch. */
@@ -55,6 +57,7 @@ export class NodeDirectory implements DirectoryClient {
       pendingClaims: this.pendingClaims,
       clusterDirectory: () => this.clusterDirectory,
       activator: () => this.activator,
+      startOnDemand: (path) => this.startOnDemand?.(path),
       endOf: (rootPath) => this.lastExits.at(rootPath),
       lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
       tellEnd: (watcher, path, exit) => this.carriedWatches.heard({ watcher, path }, exit),
@@ -68,6 +71,7 @@ export class NodeDirectory implements DirectoryClient {
   }
 
   resolve(path: string, answer: (home: Home | undefined) => void): void {
+    this.startOnDemand?.(path)
     if (this.clusterDirectory === undefined) this.homes.resolve(path, answer)
     // The root may move to another node before the lookup completes.
     else if (this.homes.under(path) !== undefined)

@@ -1,7 +1,7 @@
 // Spawns new and failed-over roots on this node, and cleans up after failed starts.
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { nameTaken } from './home-table.ts'
-import { newName, spawnRequestOf, respawnRequestOf } from './spawn-request.ts'
+import { newName, spawnRequestOf, respawnRequestOf, keptPlace } from './spawn-request.ts'
 import { NODE_LOST } from '../../../runtime/protocol/exit.ts'
 import { hashedThread } from '../thread-placement/entity-hash.ts'
 import { place } from '../thread-placement/place.ts'
@@ -33,13 +33,14 @@ export class RootSpawner {
   /** Starts a new root. @throws {Fault} those of `node.spawn` */
   async spawn(request: RootRequest): Promise<LocalRef> {
     const { host, directory } = this.#deps
-    const { definition, name, wish: _, ...rest } = request
+    const { definition, name, generated, wish, ...rest } = request
     const { homes, clusterDirectory, pendingClaims } = directory
     const isTaken = (path: string): boolean => clusterDirectory?.hasHome(path) === true
-    const { path, number } = name === undefined ? newName(host, definition, isTaken) : { path: name }
+    const { path, number } =
+      name === undefined ? (generated ?? newName(host, definition, isTaken)) : { path: name }
     if (homes.get(path) !== undefined) throw nameTaken(path)
     const thread = this.placeFor(path, request)
-    const order = { ...rest, path, number, definition }
+    const order = { ...rest, path, number, definition, place: keptPlace(wish) }
     const begin = (epoch: number): HomeEntry => homes.claim(spawnRequestOf({ ...order, epoch }), thread)
     const isClaimed = clusterDirectory !== undefined && name !== undefined
     const entry = isClaimed
@@ -57,7 +58,7 @@ export class RootSpawner {
   async takeOver(order: RootSpawnRequest): Promise<LocalRef> {
     const { rootHost, directory } = this.#deps
     const definition = rootHost.definitions.get(order.definition)
-    const thread = this.placeFor(order.path, { definition, wish: 'auto' })
+    const thread = this.placeAgain(order, definition)
     // The lost node may have run another version of the definition.
     const entry = directory.homes.claim({ ...order, version: definition.version }, thread)
     entry.isInherited = true
@@ -116,7 +117,27 @@ export class RootSpawner {
     })
     if (Fault.is(placement)) throw placement
     if ('slot' in placement) return placement.slot === 0 ? 0 : (workerPool.inSlot(placement.slot)?.id ?? 0)
-    return workerPool.add('dedicated').id
+    return (workerPool.reuseVacated() ?? workerPool.add('dedicated')).id
+  }
+
+  /**
+   * Chooses the thread for a root that comes from another node or an earlier process. A root that cannot get its own
+   * place runs anywhere, because that is better than not running.
+   * @throws {Fault} those of `place`
+   */
+  placeAgain({ path, place: stored }: RootSpawnRequest, definition: ActorDefinition): number {
+    const { host, rootHost } = this.#deps
+    const apps = [...rootHost.definitions.apps.values()]
+    const declared = apps.map((app) => app.singletons.get(path)).find((root) => root !== undefined)
+    const wish = keptPlace(declared === undefined ? stored : declared.place)
+    try {
+      if (wish !== undefined) return this.placeFor(path, { definition, wish })
+    } catch (error) {
+      if (!Fault.is(error)) throw error
+      const message = `The actor shares a thread, although its place is '${wish}'. ${error.message}`
+      host.events.log('warn', { path }, message)
+    }
+    return this.placeFor(path, { definition, wish: 'auto' })
   }
 
   /** The workers that entities of this type hash to; none if the type has a placement of its own. */

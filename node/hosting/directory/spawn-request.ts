@@ -4,6 +4,13 @@ import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { ChildOptions, RespawnOptions } from '../../../runtime/definitions/supervision.ts'
 
+/** A place that holds for every start of a root, on any node. */
+export type KeptPlace = 'main' | 'dedicated'
+
+export function keptPlace(place: unknown): KeptPlace | undefined {
+  return place === 'main' || place === 'dedicated' ? place : undefined
+}
+
 export interface RootSpawnRequest {
   /** The full path, generated for anonymous roots. */
   readonly path: string
@@ -23,6 +30,7 @@ export interface RootSpawnRequest {
   readonly isSingleton?: boolean
   /** Path of a remote actor whose end stops this root. */
   readonly owner?: string
+  readonly place?: KeptPlace | undefined
 }
 
 /** Builds the request for a root's first incarnation. */
@@ -38,6 +46,7 @@ export function spawnRequestOf(root: {
   readonly onLoss?: OnLoss | undefined
   readonly isSingleton?: boolean | undefined
   readonly owner?: string | undefined
+  readonly place?: KeptPlace | undefined
 }): RootSpawnRequest {
   const { path, number, definition, args, options, epoch, idleMs, leavesEarly, onLoss, isSingleton, owner } =
     root
@@ -53,6 +62,7 @@ export function spawnRequestOf(root: {
     ...(onLoss === undefined ? {} : { onLoss }),
     ...(isSingleton === true ? { isSingleton } : {}),
     ...(owner === undefined ? {} : { owner }),
+    ...(root.place === undefined ? {} : { place: root.place }),
   }
 }
 
@@ -75,4 +85,11 @@ export function newName(
     const path = `${host.name}/${name}$${number.toString(36)}`
     if (!isTaken(path)) return { path, number }
   }
+}
+
+export const nodeActorName = 'node'
+
+/** The path of the actor that stands for a member. `newName` begins at 1, so no other root has it. */
+export function nodeActorPath(node: string): string {
+  return `${node}/${nodeActorName}$0`
 }

@@ -30,6 +30,8 @@ export interface RootRequest {
   readonly definition: ActorDefinition
   /** Undefined to generate a name. */
   readonly name: string | undefined
+  /** Replaces the name that would be generated. */
+  readonly generated?: { readonly path: string; readonly number: number } | undefined
   readonly wish: PlaceRequest
   readonly options: ChildOptions
   readonly args: readonly unknown[]

@@ -77,7 +77,10 @@ export class Endpoint {
     return new Link(
       { thread, wire, bulk, waitingBytesMax, clock: host.clock, ids: this.ids, refAt: refOf },
       {
-        opening: (link) => this.router.linked(link),
+        opening: (link) => {
+          this.inbound.opening(link)
+          this.router.linked(link)
+        },
         arrived: (link, received) => this.inbound.take(link, received),
         isRelayed: this.thread === 0 ? this.inbound.isRelayed : undefined,
         closed: (link) => this.#closed(link),

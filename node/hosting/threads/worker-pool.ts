@@ -98,6 +98,8 @@ export class WorkerPool {
   readonly #members = new Map<number, PoolWorker>()
   /** Empty threads awaiting termination. */
   readonly #retired = new Set<PoolWorker>()
+  /** Empty dedicated threads, with the time at which they retire. */
+  readonly #vacated = new Map<PoolWorker, Deadline>()
   readonly #nextCheck: Deadline = new Deadline(() => this.#checkAll())
   #lastId = 0
   #isStopped = false
@@ -230,6 +232,28 @@ export class WorkerPool {
     this.replace(member)
     member.isSuperseded = true
     return this.inSlot(member.slot)
+  }
+
+  /** Keeps an empty dedicated thread briefly, so that a root which moves back and forth does not start one each time. */
+  vacate(member: PoolWorker, isEmpty: () => boolean): void {
+    const { timers, clock } = this.#host
+    if (this.#vacated.has(member)) return
+    const deadline = new Deadline(() => {
+      this.#vacated.delete(member)
+      if (!member.isLost && isEmpty()) this.retire(member)
+    })
+    this.#vacated.set(member, deadline)
+    timers.add(deadline, clock.now() + endMsMax)
+  }
+
+  /** Takes a thread that `vacate` has kept. */
+  reuseVacated(): PoolWorker | undefined {
+    for (const [member, deadline] of this.#vacated) {
+      this.#vacated.delete(member)
+      this.#host.timers.remove(deadline)
+      if (!member.isLost) return member
+    }
+    return undefined
   }
 
   /** Frees an empty thread's slot and terminates the thread after a grace period for in-flight messages. */

@@ -18,8 +18,10 @@ export abstract class LoadableApp {
   abstract readonly spec: {
     readonly requires?: readonly string[]
     readonly filtersMessages?: boolean
+    readonly isConfidential?: boolean
     readonly commands?: readonly { readonly name: string }[]
   }
+  abstract readonly singletons: ReadonlyMap<string, { readonly place?: unknown }>
   /** Every definition that the app names. */
   abstract readonly definitions: readonly ActorDefinition[]
   /** Each singleton, and one entity of each type. @internal */

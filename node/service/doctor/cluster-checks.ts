@@ -95,9 +95,9 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(await node.queries.builds())
         .values()
         .map((message): Finding => ({ check: 'indexes', level: 'ok', message })),
-      // The academy lets its users add nodes. Otherwise an operator has chosen each untrusted member.
-      ...(node.apps.has('academy') ? app.cluster.exposures() : []).map(({ message, hint }) =>
-        warning('access', message, hint),
+      // A closed cluster has opened its actors on purpose, but the academy lets its users add nodes.
+      ...(cluster?.messageFilters.isClosed === false || node.apps.has('academy') ? app.cluster.exposures() : []).map(
+        ({ message, hint }) => warning('access', message, hint),
       ),
       ...formatFindings(node.formatLevel),
       ...(await scheduleFindings(node)),

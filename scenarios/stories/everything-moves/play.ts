@@ -1,4 +1,4 @@
-// A healing loop, a voter and an avatar are moved and killed during an incident, a vote and a script. Then their node is.
+// A healing loop, two voters and an avatar are inspected, moved and killed during an incident, a vote and a script. Then their node is.
 import { defineApp, defineEntity } from 'troupe'
 import { governance } from 'troupe/governance'
 import { healing } from 'troupe/healing'
@@ -8,7 +8,8 @@ import type { HealingStatus, NodeStatus, Requested } from 'troupe/healing'
 import type { Stage } from 'troupe/testing'
 
 const timeoutMs = 60_000
-const actors = ['healing/loop', 'governance-voter/careful', 'scout']
+const traceMs = 3_000
+const actors = ['healing/loop', 'governance-voter/careful', 'admin', 'scout']
 const code = `
 function onStart() { memory.starts = (memory.starts ?? 0) + 1; every(200) }
 function onTimer() { memory.ticks = (memory.ticks ?? 0) + 1 }`
@@ -59,20 +60,27 @@ export const everythingMoves = defineScenario({
     await stage.until("the policy's ballot", async () => (await ballots()) === 1, timeoutMs)
     let scout = await nextTicks(stage)
 
-    for (const actor of actors) await kill(stage, actor)
+    for (const actor of [...actors, 'n1', 'academy/coordinator']) await inspectAndKill(stage, actor)
+    const { reply } = await apps.call<{ reply: { id: string }[] }>('ask', {
+      actor: 'admin',
+      message: 'waiting',
+    })
+    if (reply[0]?.id !== proposal) throw new Error('The voter does not know what waits for it')
     scout = await nextTicks(stage, scout)
     for (const to of ['n2', 'n3']) {
       for (const actor of actors) await apps.call('move', { actor, to, timeout: timeoutMs })
       scout = await nextTicks(stage, scout)
       const { leader } = await apps.call<HealingStatus>('healing status')
       if (leader !== to || scout.node !== to) throw new Error(`The moves to ${to} did not last`)
-      stage.say(`the loop, the voter and the avatar are on ${to}`)
+      stage.say(`the loop, the voters and the avatar are on ${to}`)
     }
 
     const host = node.lookup<{ status(): NodeStatus }>('healing/node/n3')
     const { name, health } = await host.ask('status')
     stage.say(`the actor of ${name} reports the health "${health}"`)
-    const ended = new Promise((resolve) => host.watch(resolve))
+    const ended = Promise.all(
+      [host, node.lookup('n3/node$0')].map((ref) => new Promise((resolve) => ref.watch(resolve))),
+    )
     await stage.kill('n3')
     await ended
     stage.say('watching that actor has reported the loss of n3')
@@ -86,9 +94,18 @@ export const everythingMoves = defineScenario({
   },
 })
 
-async function kill(stage: Stage, name: string): Promise<void> {
-  const { path } = await stage.node.apps.call<{ path: string }>('info', { actor: name })
-  await stage.node.apps.call('kill', { actor: path })
+/** Each command takes the name, and the trace shows what the kill did. */
+async function inspectAndKill(stage: Stage, name: string): Promise<void> {
+  const { apps } = stage.node
+  const { path } = await apps.call<{ path: string }>('info', { actor: name })
+  const { branches } = await apps.call<{ branches: { path: string }[] }>('tree', { path: name })
+  if (!branches.some((branch) => branch.path === path)) throw new Error(`The tree of ${name} lacks ${path}`)
+  const input = { actor: name, message: 'none', for: traceMs }
+  const steps = Array.fromAsync(apps.get('boiler').stream<{ kind: string }>('trace', input))
+  await stage.wait(traceMs / 2)
+  await apps.call('kill', { actor: name })
+  if (!(await steps).some(({ kind }) => kind === 'halted' || kind === 'killed'))
+    throw new Error(`The trace of ${name} lacks its kill`)
   stage.say(`killed ${name}`)
 }
 

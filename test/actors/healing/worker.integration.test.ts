@@ -25,8 +25,8 @@ test('the worker and the store share a dedicated thread, and repair after a kill
   await expect.poll(areDedicated).toBe(true)
   expect(await call('kill', { actor: 'healing/loop' })).toMatchObject({ path: 'healing/store' })
   await expect.poll(areDedicated).toBe(true)
-  await expect(call('ask', { actor: node.name, message: 'status' })).rejects.toMatchObject({
-    hint: `Use "healing/node/${node.name}".`,
+  expect(await call('ask', { actor: node.name, message: 'status' })).toMatchObject({
+    path: `healing/node/${node.name}`,
   })
   for (const actor of paths) {
     await call('kill', { actor })

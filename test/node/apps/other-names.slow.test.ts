@@ -1,6 +1,7 @@
 // An app's names for actors do not get around a policy on their paths.
 import { defineActor, defineApp, defineSupervisor, startNode } from 'troupe'
 import { expect, test } from 'vitest'
+import { startTestNode } from 'troupe/testing'
 
 test('a command is authorized for the path that a name leads to', async () => {
   const app = defineApp({
@@ -80,7 +81,7 @@ test.each([
     expect(await call(path)).toMatchObject({ path })
 })
 
-test('an ambiguous name is refused with its paths, and state gives the path of a name', async () => {
+test('an ambiguous name is refused with its paths, and every command takes a name', async () => {
   const apps = ['lobby', 'vault'].map((path) =>
     defineApp({ name: `${path}-names`, pathOf: (name) => ({ twin: path, front: 'lobby' })[name] }),
   )
@@ -94,5 +95,22 @@ test('an ambiguous name is refused with its paths, and state gives the path of a
     code: 'access-denied',
   })
   expect(await node.apps.call('info', { actor: 'front' })).toMatchObject({ path: 'lobby' })
-  await expect(node.apps.call('state', { actor: 'front' })).rejects.toMatchObject({ hint: 'Use "lobby".' })
+  for (const command of ['state', 'mailbox', 'suspend', 'resume', 'stop'])
+    expect(await node.apps.call(command, { actor: 'front' })).toMatchObject({ path: 'lobby' })
+})
+
+test('a name does not take the place of an entity type or of a stopped actor with records', async () => {
+  const cart = defineActor('cart', {
+    durable: 'state',
+    state: () => ({}),
+    on: { save: (self) => self.save() },
+  })
+  const app = defineApp({ name: 'names', entities: [cart], pathOf: () => 'lobby' })
+  await using node = await startTestNode({ apps: [app] })
+  await node.spawn(room, 'lobby')
+  const old = await node.spawn(cart, 'old')
+  await old.ask('save')
+  await node.apps.call('stop', { actor: 'old' })
+  for (const actor of ['cart', 'old'])
+    await expect(node.apps.call('kill', { actor })).rejects.toMatchObject({ code: 'actor-unknown' })
 })

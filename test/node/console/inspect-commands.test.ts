@@ -245,9 +245,9 @@ test('a trace prints plain lines without a terminal and is bounded by count', as
   expect(await tracing.ended).toEqual({ code: 0 })
   expect(harness.out.slice(2).map((line) => line.slice(14))).toEqual([
     'sent     (outside) -> clicks  tell increment',
-    'handled  clicks  tell increment  handled',
+    'handled  clicks  tell increment  handled  0 ms',
     'sent     (outside) -> clicks  ask value',
-    'handled  clicks  ask value  handled',
+    'handled  clicks  ask value  handled  0 ms',
     'sent     f -> clicks  tell crash',
   ])
   expect(harness.node.runtime.traces.count).toBe(0)
@@ -270,10 +270,12 @@ test('a trace on a terminal is a diagram, and ends after its time', async () => 
   expect(drawn).toEqual([
     `senders${' '.repeat(28)}clicks`,
     `│${' '.repeat(34)}│`,
-    `│── value ${'─'.repeat(24)}▶│`,
-    `│◀${'╌'.repeat(24)} value ╌╌│ handled`,
-    `│── crash ${'─'.repeat(24)}▶│`,
-    `│${' '.repeat(34)}│ crash: handler-failed`,
+    `│── value ${'─'.repeat(24)}▶│ clicks`,
+    `│◀${'╌'.repeat(24)} value ╌╌│ handled  clicks  0 ms`,
+    `│── crash ${'─'.repeat(24)}▶│ clicks`,
+    expect.stringMatching(/^failed +clicks +handler-failed/),
+    `│${' '.repeat(34)}│ crash: handler-failed  clicks  0 ms`,
+    expect.stringMatching(/^restarted +clicks/),
   ])
 })
 

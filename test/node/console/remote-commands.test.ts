@@ -102,7 +102,7 @@ test('ls, tree and top show all nodes with a column that says which', async () =
   expect(await b.run('ls --node c')).not.toContain('clicks')
   expect(await b.run('ls f')).toMatch(/^PATH +DEFINITION[\s\S]*^f\/child-2/m)
   expect(await b.run('tree')).toMatch(
-    /^b {2}1 actor\n└─ clicks.*\na {2}1 actor\n└─ own.*\nc {2}3 actors\n└─ f/,
+    /^b {2}1 actor {2}b\/node\$0\n└─ clicks.*\na {2}1 actor .*\n└─ own.*\nc {2}3 actors .*\n└─ f/,
   )
   expect(await b.run('tree f')).toMatch(/^f {2}family/)
   expect(await b.run('top --once')).toMatch(/^b a c {2}.*5 actors[\s\S]*^PATH +NODE +DEFINITION/m)

@@ -37,7 +37,6 @@ export const ask: Command<AskInput, AskResult> = defineCommand({
     payload: payload('a JSON5 literal; takes the rest of the line'),
     timeout: optionOr(duration('reply timeout; default 5s', { min: 1, max: 2_147_483_647 }), 5_000),
   },
-  explainsNames: true,
   examples: ['ask clicks value', `ask hi greet 'Ada'`, 'ask clicks value --timeout 200ms'],
   runsIn: 'threads',
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),

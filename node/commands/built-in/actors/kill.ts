@@ -33,7 +33,6 @@ export const kill: Command<KillInput, Killed> = defineCommand({
     actor: path('actor path'),
     forGood: flag('do not restart it'),
   },
-  explainsNames: true,
   examples: ['kill clicks', 'kill clicks --for-good'],
   runsIn: 'threads',
   where: ({ actor }) => ({ in: 'home', path: actor, stored: refusePassivated }),

@@ -24,6 +24,7 @@ import { pause } from '../../../../runtime/time/pause.ts'
 import { randomId } from '../../../../runtime/messaging/outgoing-call.ts'
 import { SystemClock } from '../../../platform/system/system-clock.ts'
 import { pathsOfType } from './type-paths.ts'
+import { settledHome } from '../../framework/dispatch/actor-home.ts'
 import type { FaultCode } from '../../../../runtime/faults/fault.ts'
 import type { Command } from '../../framework/define.ts'
 import type { EndedStreams } from '../../../journal/end-subtree.ts'
@@ -34,6 +35,7 @@ import type { MainContext } from '../../framework/context.ts'
 const pollMs = 100
 /** Erasures that run together share one pass over a journal. */
 const erasedAtOnce = 200
+const ownersTried = 32
 
 export interface EraseInput {
   readonly actor: string
@@ -99,9 +101,23 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
           hint: 'Erase each type of child runs with a command of its own.',
         },
       )
-    return await (input.all ? eraseType : eraseActor)(input, context)
+    return await (input.all ? eraseType : eraseAcrossMoves)(input, context)
   },
 })
+
+/** An erasure may be repeated, and must be if the actor's records have gone to another node meanwhile. */
+async function eraseAcrossMoves(input: EraseInput, context: MainContext): Promise<Erased> {
+  const { node } = context
+  for (let triesLeft = node.cluster === undefined ? 0 : ownersTried; ; triesLeft--) {
+    try {
+      return await eraseActor(input, context)
+    } catch (error) {
+      if (triesLeft === 0 || !Fault.is(error) || error.code !== 'journal-fenced') throw error
+    }
+    await node.cluster?.councilClient.council.read()
+    await settledHome(node, { path: input.actor }, context)
+  }
+}
 
 /** The count from the dry run guards against a mistyped name, and against a type that is still in use. */
 async function eraseType(input: EraseInput, context: MainContext): Promise<Erased> {

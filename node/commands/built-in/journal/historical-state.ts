@@ -8,14 +8,14 @@ import { recordUnknown } from './show.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { StoredActor } from '../../../../runtime/durable/state/replay.ts'
 import type { JournalAdminContext } from '../../../journal/maintenance/admin-context.ts'
-import type { ThreadContext } from '../../framework/context.ts'
+import type { CommandNode, ThreadContext } from '../../framework/context.ts'
 
 /**
  * Finds the definition from an explicit name, the running actor, or the first segment of an entity path.
  * @throws {Fault} `definition-unknown` `argument-missing`
  */
 export function replayTarget(
-  local: ThreadContext,
+  local: ThreadContext & Partial<Pick<CommandNode, 'coordinator'>>,
   id: string,
   name: string | undefined,
   attempt: string,
@@ -24,8 +24,11 @@ export function replayTarget(
   const [family = '', ...rest] = id.split('/')
   const key = rest.join('/')
   const entity = key === '' ? undefined : local.definitions.find(family)
-  const definition = name === undefined ? (cell?.definition ?? entity) : local.definitions.get(name)
-  const args = cell?.args ?? (definition === entity ? [decodeKey(key) ?? key] : [])
+  // A root may be in another thread, or on its way there.
+  const root = local.coordinator?.directory.homes.get(id)?.order
+  const running = cell?.definition ?? (root && local.definitions.find(root.definition))
+  const definition = name === undefined ? (running ?? entity) : local.definitions.get(name)
+  const args = cell?.args ?? root?.args ?? (definition === entity ? [decodeKey(key) ?? key] : [])
   if (definition !== undefined) return { id, definition, fresh: () => freshState(id, definition, args) }
   throw new Fault(
     'argument-missing',

@@ -43,7 +43,6 @@ export const move: Command<MoveInput, Moved> = defineCommand({
     yes: flag('skip the confirmation'),
   },
   examples: ['move clicks 2', 'move clicks berlin', 'move clicks berlin --dry-run'],
-  acceptsNames: true,
   // For node moves the cluster locates the root itself.
   subject: ({ actor, to }) => (isThread(to) ? actor : undefined),
   view: async () => (await import('./move.view.ts')).move,

@@ -6,6 +6,8 @@ import { paths } from './paths.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { expired, unlessAborted, within } from '../../../../runtime/time/timeout.ts'
 import { deadLetterFault } from '../../../../runtime/messaging/router.ts'
+import { isNode } from '../../../../transports/link/id-translation.ts'
+import { pause } from '../../../../runtime/time/pause.ts'
 import type { DeadReason } from '../../../../runtime/messaging/dead-letters.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../../transports/link/record.ts'
@@ -18,6 +20,9 @@ const comparedMax = 1_000
 const nearMsMax = 250
 /** How long a command waits for a root with no assigned node. */
 export const homeMsMax = 5_000
+export const lookUpAgainMs = 50
+/** A command gives up on an actor that has left this many homes before the command arrived. */
+const homesTried = 200
 /** Maximum cluster roots scanned for a suggestion. */
 const homesLookedMax = 10_000
 
@@ -51,8 +56,11 @@ export async function settledHome(
   if (coordinator === undefined) return undefined
   const home = homeOf(coordinator, where, { signal })
   if (cluster === undefined) return await home
-  const found = await within(runtime.host.clock, { ms: homeMsMax, signal }, home)
-  if (found !== expired) return found
+  do {
+    const found = await within(runtime.host.clock, { ms: homeMsMax, signal }, home)
+    if (found !== expired) return found
+    // A move has its own deadlines, and a large state can take longer than this one.
+  } while (coordinator.directory.homes.under(where.path)?.state === 'moving')
   const { node = '', onLoss = 'rehome' } = cluster.facts.under(where.path) ?? {}
   const shown = escapeText(where.path, 120)
   throw new Fault(
@@ -60,6 +68,44 @@ export async function settledHome(
     `Cannot reach "${shown}": no node has hosted it for ${homeMsMax} ms${node === '' ? '' : ` (last node "${node}", on node loss: ${onLoss})`}`,
     { hint: 'Run "homes" to see which node it is waiting for, and "nodes" to list the members.' },
   )
+}
+
+/**
+ * Runs a request at an actor's home, and again at each later home if a move has made it miss the actor.
+ * @param run gets undefined if no root matches the path
+ * @throws {Fault} those of `settledHome` and of `run`
+ */
+export async function atCurrentHome<D>(
+  node: CommandNode,
+  where: { readonly path: string; readonly wakes?: true },
+  context: CommandContext,
+  run: (home: Home | undefined) => D | Promise<D>,
+): Promise<D> {
+  let home = await settledHome(node, where, context)
+  for (let tries = 1; ; tries++) {
+    try {
+      return await run(home)
+    } catch (fault) {
+      if (!isUnknown(fault) || home === undefined || tries === homesTried) throw fault
+      // The node that has sent the request looks for the next node itself.
+      if (context.isRemote === true && isNode(home.thread)) throw fault
+      if (isNode(home.thread)) await readCouncilLog(node)
+      const next = await settledHome(node, where, context)
+      if (next?.thread === home.thread && next.epoch === home.epoch) {
+        if (!isMoving(fault)) throw fault
+        await pause(node.runtime.host.clock, lookUpAgainMs)
+      }
+      home = next
+    }
+  }
+}
+
+function readCouncilLog({ cluster }: CommandNode): Promise<unknown> | undefined {
+  return cluster && new Promise((resolve) => cluster.councilClient.applied.catchUp(resolve))
+}
+
+export function isMoving(fault: unknown): boolean {
+  return Fault.is(fault) && fault.code === 'actor-unknown' && fault.details?.['isMoving'] === true
 }
 
 export function threadOf(coordinator: ThreadCoordinator, { thread }: Home): ThreadLocation {

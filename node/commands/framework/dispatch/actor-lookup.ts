@@ -14,9 +14,17 @@ const comparedMax = 1_000
 /** @throws {Fault} `actor-unknown` */
 export function actorAt(local: ThreadContext, path: string): Cell {
   const cell = path === '' ? undefined : local.runtime.cellAt(path)
-  // An actor in the middle of a move counts as absent.
-  if (cell !== undefined && (cell.flags & detached) === 0) return cell
-  throw actorUnknown(local, path)
+  if (cell === undefined) throw actorUnknown(local, path)
+  if ((cell.flags & detached) !== 0) throw actorMoved(path)
+  return cell
+}
+
+/** The dispatcher answers this fault with another lookup. */
+export function actorMoved(path: string): Fault {
+  return new Fault('actor-unknown', `Cannot reach "${escapeText(path, 120)}": it is moving`, {
+    hint: 'Try again.',
+    details: { isMoving: true },
+  })
 }
 
 /** Like `actorAt`, but activates a passivated entity. @throws {Fault} `actor-unknown` or an activation fault */

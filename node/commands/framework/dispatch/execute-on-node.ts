@@ -2,13 +2,20 @@
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { pause } from '../../../../runtime/time/pause.ts'
 import { entityKeyOf } from '../../../journal/walk.ts'
-import { actorUnknown } from './actor-lookup.ts'
-import { homeMsMax, isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
+import { actorMoved } from './actor-lookup.ts'
+import {
+  homeMsMax,
+  isUnknown,
+  threadOf,
+  unknownAnywhere,
+  atCurrentHome,
+  isMoving,
+  lookUpAgainMs,
+} from './actor-home.ts'
 import { runRemote } from './command-client.ts'
 import { askThread, gather, queryOf, servingThreads } from './gather.ts'
 import { isNode } from '../../../../transports/link/id-translation.ts'
 import { locatedAt } from './location.ts'
-import { byPathOrName, pathNeeded } from './other-names.ts'
 import { inMain } from './routing.ts'
 import { readStored } from './stored-entity.ts'
 import { unlessBlocked } from './blocked-thread.ts'
@@ -19,8 +26,6 @@ import type { ThreadCoordinator } from '../../../hosting/thread-coordinator.ts'
 import type { ThreadResult, ThreadLocation } from './location.ts'
 import type { AtHome, InAll, InThread, Routing } from './routing.ts'
 import type { Command } from '../define.ts'
-
-const lookUpAgainMs = 50
 
 export interface CommandRun<I, D> {
   readonly node: CommandNode
@@ -48,24 +53,6 @@ export interface Incomplete {
  * @throws {Fault} the command's faults; `thread-lost` with an unknown outcome for a mutating command
  */
 export function executeOnNode<I, D>(
-  node: CommandNode,
-  command: Command<I, D>,
-  input: I,
-  context: CommandContext,
-): D | Promise<D> {
-  const { acceptsNames = false, explainsNames = false } = command
-  const hasPath = context.isRemote === true || context.isNameResolved === true
-  if (!(acceptsNames || explainsNames) || hasPath || node.apps.nameResolvers.length === 0)
-    return route(node, command, input, context)
-  const name = (input as { actor: string }).actor
-  return byPathOrName(node, name, async (actor) => {
-    if (actor !== name) await context.authorizePath?.(actor)
-    if (!acceptsNames && actor !== name) throw pathNeeded(name, actor)
-    return route(node, command, { ...input, actor }, context)
-  })
-}
-
-function route<I, D>(
   node: CommandNode,
   command: Command<I, D>,
   input: I,
@@ -111,17 +98,18 @@ function readIfPossible(node: CommandNode, path: string, former: unknown): Promi
 function inMainThread<I, D>(call: Execution<I, D>): D | Promise<D> {
   const { node, command, input, context } = call
   const subject = node.cluster === undefined ? undefined : command.subject?.(input)
-  if (subject === undefined || context.isRemote === true)
-    return queryOf<I, D>(command).run(node, input, context)
+  if (subject === undefined) return queryOf<I, D>(command).run(node, input, context)
   return inMainOf(call, subject)
 }
 
 async function inMainOf<I, D>(call: Execution<I, D>, path: string): Promise<D> {
   const { node, command, input, context } = call
-  const home = await settledHome(node, { path }, context)
-  if (home === undefined || !isNode(home.thread))
-    return await queryOf<I, D | Promise<D>>(command).run(node, input, context)
-  return await inNode(call, home.thread)
+  return await atCurrentHome(node, { path }, context, (home) => {
+    if (home === undefined || !isNode(home.thread))
+      return queryOf<I, D | Promise<D>>(command).run(node, input, context)
+    if (context.isRemote === true) throw actorMoved(path)
+    return inNode(call, home.thread)
+  })
 }
 
 async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D> {
@@ -136,12 +124,14 @@ async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D>
     entityKeyOf(where.path) !== undefined &&
     node.entityManager.register.find(where.path) !== undefined
   for (let triesLeft = 1; ; triesLeft--) {
-    const home = await settledHome(node, where, context)
     try {
-      if (home !== undefined) return await askHome(call, where, home)
+      const found = await atCurrentHome(node, where, context, async (home) =>
+        home === undefined ? undefined : { data: await askHome(call, where, home) },
+      )
+      if (found !== undefined) return found.data
     } catch (fault) {
-      if (triesLeft > 0 && shouldRetry(call, fault, home as Home)) continue
-      if (!isUnknown(fault)) throw fault
+      if (triesLeft > 0 && isSafeToRepeat(call, fault)) continue
+      if (!isUnknown(fault) || isMoving(fault)) throw fault
     }
     if (!awaitsEntity()) break
     await pause(clock, lookUpAgainMs)
@@ -158,8 +148,7 @@ async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D>
 async function askHome<I, D>(call: Execution<I, D>, where: AtHome<D>, home: Home): Promise<D> {
   const { node, coordinator, context } = call
   if (isNode(home.thread)) {
-    // The actor has moved; the calling node retries the lookup.
-    if (context.isRemote === true) throw actorUnknown(node, where.path)
+    if (context.isRemote === true) throw actorMoved(where.path)
     return await inNode(call, home.thread)
   }
   const part = await askAbout(call, where, threadOf(coordinator, home))
@@ -211,22 +200,10 @@ function askAbout<I, D>(
   return where.reportsBlocked === true ? unlessBlocked(call.node, location, answer) : answer
 }
 
-/** Retry if the actor has moved, or if its host was lost and the command is safe to repeat. */
-function shouldRetry<I, D>(
-  { node, coordinator, command, context }: Execution<I, D>,
-  fault: unknown,
-  asked: Home,
-): boolean {
-  if (!Fault.is(fault)) return false
-  if (fault.code === 'thread-lost' || fault.code === 'node-lost') return command.risk !== 'high'
-  if (!isUnknown(fault)) return false
-  const { cluster } = node
-  if (cluster !== undefined && context.isRemote !== true)
-    return (
-      isNode(asked.thread) || (cluster.facts.home(asked.top)?.member ?? cluster.member) !== cluster.member
-    )
-  const now = coordinator.directory.homes.get(asked.top)
-  return now !== undefined && (now.state !== 'settled' || now.epoch !== asked.epoch)
+/** Whether the actor's host was lost, and the command has no effect that a second run would repeat. */
+function isSafeToRepeat<I, D>({ command }: Execution<I, D>, fault: unknown): boolean {
+  const isLost = Fault.is(fault) && (fault.code === 'thread-lost' || fault.code === 'node-lost')
+  return isLost && command.risk !== 'high'
 }
 
 /** Asks every thread for its record of a stopped actor. */

@@ -1,14 +1,13 @@
 // Routes a streaming command to threads and nodes and merges their records.
-import { actorUnknown } from './actor-lookup.ts'
+import { actorUnknown, actorMoved } from './actor-lookup.ts'
 import { isNode } from '../../../../transports/link/id-translation.ts'
-import { isUnknown, settledHome, threadOf, unknownAnywhere } from './actor-home.ts'
+import { isUnknown, settledHome, threadOf, unknownAnywhere, atCurrentHome } from './actor-home.ts'
 import { locatedAt } from './location.ts'
 import { targetNodes } from './fan-out.ts'
 import { openRemote } from './command-client.ts'
 import { nodeSources, openSource, threadSources } from './open-sources.ts'
 import { inMain } from './routing.ts'
 import { queryOf } from './gather.ts'
-import { readStored } from './stored-entity.ts'
 import type { StreamFanOut, TargetNodes } from './fan-out.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../../transports/link/record.ts'
@@ -56,13 +55,9 @@ export function executeStreamOnNode<I, R>(
   const { coordinator } = node
   const query = queryOf<I, AsyncIterable<R>>(command)
   const where = (command.where?.(input) ?? inMain) as StreamRouting<R>
-  if (coordinator === undefined) {
-    const isEntity = where.in === 'home' && node.entityManager.register.find(where.path) !== undefined
-    return query.run(node, isEntity ? ((where.whileStored?.input ?? input) as I) : input, context)
-  }
+  if (coordinator === undefined) return query.run(node, input, context)
   if (where.in === 'main') {
-    const subject =
-      node.cluster === undefined || context.isRemote === true ? undefined : command.subject?.(input)
+    const subject = node.cluster === undefined ? undefined : command.subject?.(input)
     if (subject === undefined) return query.run(node, input, context)
     return inMainOf({ node, command, input, context }, subject)
   }
@@ -74,17 +69,32 @@ export function executeStreamOnNode<I, R>(
   return abortOnReturn(records, cancellation)
 }
 
-/** Runs in the main thread of the node that hosts the actor. */
-async function* inMainOf<I, R>(
+/** Runs in the main thread of the node that hosts the actor. Until the first record, a move leads to another attempt. */
+async function* inMainOf<I, R>(run: CommandRun<I, R>, path: string): AsyncGenerator<R, void, void> {
+  const { first, rest } = await atCurrentHome(run.node, { path }, run.context, async (home) => {
+    const records = inMainAt(run, path, home)
+    return { first: await records.next(), rest: records }
+  })
+  try {
+    if (first.done === true) return
+    yield first.value
+    yield* rest
+  } finally {
+    await rest.return()
+  }
+}
+
+async function* inMainAt<I, R>(
   { node, command, input, context }: CommandRun<I, R>,
   path: string,
+  home: Home | undefined,
 ): AsyncGenerator<R, void, void> {
   const { coordinator, cluster } = node
-  const home = await settledHome(node, { path }, context)
   if (home === undefined || coordinator === undefined || !isNode(home.thread)) {
     yield* queryOf<I, AsyncIterable<R>>(command).run(node, input, context)
     return
   }
+  if (context.isRemote === true) throw actorMoved(path)
   const name = cluster?.facts.member(-home.thread)?.name ?? ''
   const batches = openRemote({ coordinator, thread: home.thread, name: command.name, input }, context.signal)
   // The remote node runs the same command, so the records have type R.
@@ -137,24 +147,7 @@ async function* followHome<I, R>(
     }
     opened = await openAtHome(request, at)
   }
-  yield* streamOfStored(request, at.where)
-}
-
-/** @throws {Fault} `actor-unknown` unless the command can wait for a stored entity, and there is one */
-async function* streamOfStored<I, R>(
-  request: HomeRequest<I, R>,
-  { path, whileStored }: StreamAtHome<R>,
-): AsyncGenerator<R, void, void> {
-  const { node, isRemote } = request
-  const entity = whileStored && (await readStored(node, path))
-  if (whileStored === undefined || entity === undefined) throw await unknownAnywhere(node, path, request)
-  const { owner } = entity
-  if (owner === undefined || owner.name === node.name || isRemote) {
-    const waiting = { ...request, input: whileStored.input as I }
-    yield* whileStored.merge(threadSources(waiting))
-  } else
-    for await (const { records } of openSource(request, { id: -owner.number, slot: 0 }))
-      for (const record of records) yield locatedAt(record, owner.name)
+  throw await unknownAnywhere(request.node, at.where.path, request)
 }
 
 async function* recordsOf<I, R>(

@@ -54,10 +54,7 @@ export interface StreamsOfAll<R> {
   merge(sources: Sources<R>): AsyncIterable<R>
 }
 
-export interface StreamAtHome<R> extends Pick<AtHome<R>, 'in' | 'path' | 'placed'> {
-  /** A stored entity can be activated in any thread of its owner, so all of them run the command with this input. */
-  readonly whileStored?: { readonly input: unknown; merge(sources: Sources<R>): AsyncIterable<R> }
-}
+export type StreamAtHome<R> = Pick<AtHome<R>, 'in' | 'path' | 'placed'>
 
 /** Routing for a streaming command. */
 export type StreamRouting<R> = InMain | StreamAtHome<R> | StreamsOfAll<R>

@@ -15,6 +15,7 @@ import {
 import { StateReplica } from '../../../cluster/consensus/state-replica.ts'
 import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { idSecretKey } from '../../../../runtime/durable/keys/id-secret.ts'
+import { closedSetting } from '../../../cluster/authorization/message-filters.ts'
 import type { Stored } from '../../../../runtime/cluster/council/log-frame.ts'
 import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
 import type { Journal } from '../../../../runtime/contracts/journal.ts'
@@ -76,6 +77,7 @@ export function initialStoreState(facts: ClusterFacts | undefined, loneIdSecret?
   const { homes, settings } = state.ledger
   const idSecret = facts === undefined ? loneIdSecret : facts.setting(idSecretKey)
   if (idSecret !== undefined) settings.set(idSecretKey, idSecret)
+  if (facts === undefined) settings.set(closedSetting.key, closedSetting.value)
   for (const home of facts?.homes() ?? []) {
     if (actorOnLoss(home) === 'stop') continue
     const epoch = homes.nextEpoch()

@@ -9,20 +9,45 @@ const members = [
   { name: 'edge', kind: 'local' },
   { name: 'other', kind: 'local' },
 ]
-const create = () => new MessageFilters({ id: 'test', facts: { member: (number) => members[number] } })
+const create = (setting?) =>
+  new MessageFilters({
+    id: 'test',
+    facts: {
+      member: (number) => members[number],
+      setting: () => setting,
+      under: (path) => ({ definition: `${path}@1` }),
+    },
+  })
 const read = { name: 'read' }
 
 test.each([
-  [edge, false, true],
-  [core, false, false],
-  [other, false, false],
-  [gone, false, false],
-  [other, true, false],
-  [core, true, true],
-])('judges a message from node %i; returned: %s', (node, isReturned, isAllowed) => {
+  [edge, true],
+  [core, false],
+  [other, false],
+  [gone, false],
+])('judges a message from node %i', (node, isAllowed) => {
   const filters = create()
   filters.set('test', ({ node }) => node === 'edge')
-  expect(filters.allows(node, 'a', read, isReturned)).toBe(isAllowed)
+  expect(filters.allows(node, 'a', read)).toBe(isAllowed)
+})
+
+test('a closed cluster lets an untrusted node reach only what is opened, and filters still apply', () => {
+  const filters = create('closed')
+  filters.install({
+    name: 'core',
+    coordinator: { rootHost: { endpoint: { inbound: {} } }, directory: { homes: { under() {} } } },
+    definitions: { apps: [], allowsUntrustedNodes: (name) => name === 'avatar' },
+  })
+  const reached = (node) => ['avatar', 'bank', 'sensor'].filter((path) => filters.allows(node, path, read))
+  expect([reached(core), reached(edge)]).toEqual([['avatar', 'bank', 'sensor'], ['avatar']])
+  expect(['status', '$kill'].map((name) => filters.allows(edge, 'core/node$0', { name }))).toEqual([
+    true,
+    false,
+  ])
+  filters.open('policy', ({ path }) => path === 'sensor')
+  expect(reached(edge)).toEqual(['avatar', 'sensor'])
+  filters.set('app', ({ path }) => path === 'bank')
+  expect(reached(edge)).toEqual([])
 })
 
 test('unwraps reliable messages, and denies malformed ones', () => {

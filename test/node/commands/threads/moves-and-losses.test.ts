@@ -61,13 +61,14 @@ test.each(moving)('"%s" finds an actor in the thread to which it has moved', asy
   expect((await during(harness, line, () => undefined)).answers[0]).toMatchObject({ data })
 })
 
-test('a trace that was begun before a move ends with its time, and one after it sees the actor', async () => {
+test('a trace follows a move, and one after it sees the actor', async () => {
   await using harness = await openSet()
   const begun = harness.console.execute('trace clicks --for 3s --json')
   await harness.node.settle()
   await harness.run('move clicks 2', 'tell clicks increment')
   await harness.node.advance(3_000)
   expect((await begun).code).toBe(0)
+  expect(harness.out.join()).toMatch(/"moved-here".*"handled"/)
   const { answers } = await during(harness, 'trace clicks --for 1s', async () => {
     await harness.node.settle()
     harness.node.find('clicks')?.tell('increment')
@@ -253,13 +254,16 @@ test('top follows one actor to its new home', async () => {
   ])
 })
 
-test('a trace ends with a fault when its thread is lost', async () => {
+test('a trace says that it has missed steps when a thread is lost, and goes on', async () => {
   await using harness = await openSet()
   const tracing = harness.console.execute('trace clicks')
   await harness.node.settle()
   harness.node.killThread(1)
-  await harness.node.settle()
-  expect(await tracing).toMatchObject({ code: 1, fault: { code: 'thread-lost' } })
+  await harness.node.advance(1_000)
+  harness.node.find('clicks')?.tell('increment')
+  await harness.node.advance(10_000)
+  expect(await tracing).toEqual({ code: 0 })
+  expect(harness.out.join('\n')).toMatch(/missed +thread 1 was lost[^]*handled +clicks +tell increment/)
 })
 
 test('a dead letter is sent on to where its actor has moved', async () => {

@@ -12,7 +12,7 @@ test('a trailing & runs a stream in the background', async () => {
   )
   expect(harness.out.slice(1).map((line) => line.slice(14))).toEqual([
     'sent     (outside) -> clicks  tell increment',
-    'handled  clicks  tell increment  handled',
+    'handled  clicks  tell increment  handled  0 ms',
     '',
   ])
 })

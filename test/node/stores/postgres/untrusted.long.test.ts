@@ -13,6 +13,7 @@ import { avatar } from '../../cluster/moves/avatar.ts'
 import { app, list, rootList } from './lists-app.ts'
 import { eventually, freshUrl, secret } from './servers.ts'
 import { joinWith, load, passphrase, patient, scratchFolder, startTrusted } from './untrusted-nodes.ts'
+import { closedSetting } from '../../../../node/cluster/authorization/message-filters.ts'
 import type { Node } from 'troupe'
 import type { PostgresServer } from '../../../support/postgres.ts'
 
@@ -40,6 +41,8 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     )
 
     await using laptop = await serveInProcess({ name: 'laptop', cluster, apps: [app] })
+    await expect(laptop.node.entity(list, 'ada').ask('items', undefined, patient)).rejects.toMatchObject({ code: 'message-denied' })
+    home.node.cluster!.messageFilters.open('test', () => true)
     expect(await laptop.node.entity(list, 'ada').ask('add', 'from the laptop', patient)).toBe(0)
     expect(await home.node.entity(list, 'ada').ask('items', undefined, patient)).toEqual(['from the laptop'])
 
@@ -55,6 +58,7 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     const url = freshUrl(server)
     const port = await freePort()
     const [a, b] = await Promise.all([startTrusted(url, 'a', port), startTrusted(url, 'b')])
+    await a.cluster!.settings.delete(closedSetting.key)
     // The laptop must start from a snapshot of several chunks.
     await Promise.all(
       Array.from({ length: 40 }, (_, index) => a.cluster!.settings.set(`k${index}`, 'x'.repeat(4_000))),

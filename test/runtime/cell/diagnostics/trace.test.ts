@@ -2,10 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { traceMsMax, tracesMax, traceStepsMax } from '../../../../runtime/cell/diagnostics/trace.ts'
+import { traceMsMax, tracesMax } from '../../../../runtime/cell/diagnostics/trace.ts'
+import { PathPattern } from '../../../../runtime/cell/diagnostics/path-pattern.ts'
 import type { Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
-import type { TraceBounds, TraceStep } from '../../../../runtime/cell/diagnostics/trace.ts'
+import type { TraceStep } from '../../../../runtime/cell/diagnostics/trace.ts'
 
 const worker = defineActor('worker', {
   on: {
@@ -32,17 +33,19 @@ interface Watched {
   readonly stop: () => void
 }
 
-function trace(node: TestNode, path: string, bounds: TraceBounds): Watched {
+function trace(node: TestNode, path: string, { forMs }): Watched {
   const steps: TraceStep[] = []
   const ends: number[] = []
-  const stop = node.runtime.traces.start(node.runtime.cellAt(path)!, bounds, {
-    onStep: (step) => steps.push(step),
-    onEnd: () => ends.push(node.clock.now()),
+  const { stop } = node.runtime.traces.start(node.runtime.guardian, {
+    pattern: new PathPattern(path),
+    forMs,
+    step: (_cell, step) => steps.push(step),
+    ended: () => ends.push(node.clock.now()),
   })
   return { steps, ends, stop }
 }
 
-const many = { stepsMax: 1_000, forMs: 1_000 }
+const many = { forMs: 1_000 }
 const shown = (steps: TraceStep[]): string[] =>
   steps.map(({ kind, from, message, isAsk, outcome }) =>
     [kind, from === '' ? '-' : from, isAsk ? `${message}?` : message, outcome].join(' ').trim(),
@@ -84,7 +87,7 @@ test("records each message's send and outcome", async () => {
     'sent w work',
     'handled w work handled',
   ])
-  expect(steps.at(-1)).toMatchObject({ atMs: 7, to: 'w' })
+  expect(steps.at(-1)).toMatchObject({ payload: 1, reply: 1, tookMs: 0 })
 })
 
 test("ignores other actors' messages", async () => {
@@ -96,20 +99,10 @@ test("ignores other actors' messages", async () => {
 })
 
 describe('bounds', () => {
-  test('ends once at the step limit', async () => {
-    await using node = await startTestNode()
-    const ref = await node.spawn(worker, 'w')
-    const { steps, ends } = trace(node, 'w', { stepsMax: 3, forMs: 1_000 })
-    for (let i = 0; i < 5; i++) await ref.ask('work', i)
-    await node.advance(2_000)
-    expect([steps.length, ends, node.runtime.traces.count]).toEqual([3, [0], 0])
-    expect(node.runtime.host.timers.count).toBe(0)
-  })
-
   test('ends once at the time limit', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
-    const { steps, ends } = trace(node, 'w', { stepsMax: 100, forMs: 50 })
+    const { steps, ends } = trace(node, 'w', { forMs: 50 })
     await node.advance(49)
     await ref.ask('work', 1)
     await node.advance(1)
@@ -130,9 +123,11 @@ describe('bounds', () => {
   test('two traces of one actor end independently', async () => {
     await using node = await startTestNode()
     const ref = await node.spawn(worker, 'w')
-    const [short, long] = [trace(node, 'w', { stepsMax: 1, forMs: 100 }), trace(node, 'w', many)]
-    for (let i = 0; i < 3; i++) await ref.ask('work', i)
-    expect([short.steps.length, long.steps.length]).toEqual([1, 6])
+    const [short, long] = [trace(node, 'w', { forMs: 100 }), trace(node, 'w', many)]
+    await ref.ask('work', 0)
+    short.stop()
+    await ref.ask('work', 1)
+    expect([short.steps.length, long.steps.length]).toEqual([2, 4])
   })
 
   test('a trace survives a restart', async () => {
@@ -154,19 +149,26 @@ describe('bounds', () => {
     expect(node.runtime.traces.count).toBe(0)
   })
 
-  for (const bounds of [
-    { stepsMax: 0, forMs: 1 },
-    { stepsMax: 1.5, forMs: 1 },
-    { stepsMax: traceStepsMax + 1, forMs: 1 },
-    { stepsMax: 1, forMs: 0 },
-    { stepsMax: 1, forMs: traceMsMax + 1 },
-    { stepsMax: Number.NaN, forMs: Number.NaN },
-  ]) {
-    test(`${bounds.stepsMax} steps within ${bounds.forMs} ms are refused`, async () => {
+  for (const bounds of [{ forMs: 0 }, { forMs: traceMsMax + 1 }, { forMs: Number.NaN }]) {
+    test(`${bounds.forMs} ms are refused`, async () => {
       await using node = await startTestNode()
       await node.spawn(worker, 'w')
       expect(() => trace(node, 'w', bounds)).toThrow(expect.objectContaining({ code: 'trace-invalid' }))
       expect(node.runtime.traces.count).toBe(0)
     })
   }
+})
+
+test.each([
+  ['yard/**', 'yard yard/a yard/a/crane'],
+  ['yard/*', 'yard/a'],
+  ['**/crane', 'yard/a/crane crane'],
+  ['y*d*', 'yard yards'],
+  ['yard/**/a', 'yard/a'],
+  ['yard', 'yard'],
+])('the pattern %s matches %s', (text, matched) => {
+  const paths = ['yard', 'yards', 'yard/a', 'yard/a/crane', 'crane']
+  const pattern = new PathPattern(text)
+  expect(paths.filter((path) => pattern.matches(path)).join(' ')).toBe(matched)
+  expect(matched.split(' ').every((path) => pattern.mayMatchWithin(path.split('/')[0]))).toBe(true)
 })

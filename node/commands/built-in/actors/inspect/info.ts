@@ -60,7 +60,6 @@ export const info: Command<InfoInput, Info> = defineCommand({
   parameters: {
     actor: path("actor path, or an app's name for an actor, such as that of a node or an avatar"),
   },
-  acceptsNames: true,
   examples: ['info clicks'],
   runsIn: 'threads',
   where: ({ actor }) => ({

@@ -47,7 +47,6 @@ export const state: Command<StateInput, StateResult> = defineCommand({
     at: option(count('show the state after this sequence number', seqBounds)),
     definition: option(definition("the actor's definition, for --at if it is not running")),
   },
-  explainsNames: true,
   examples: ['state clicks', 'state hi --path met.0', 'state bank/ada --at 120'],
   runsIn: 'threads',
   where: (input) =>

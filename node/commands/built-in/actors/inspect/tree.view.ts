@@ -1,5 +1,6 @@
 // Console output for `tree`.
 import { remarks } from '../../../framework/format/actor-columns.ts'
+import { nodeActorPath } from '../../../../hosting/directory/spawn-request.ts'
 import type { Branch, NodeCount, tree as command } from './tree.ts'
 import type { Style } from '../../../framework/format/style.ts'
 import type { ViewOf } from '../../../framework/define.ts'
@@ -14,8 +15,9 @@ export const tree: ViewOf<typeof command> = {
 }
 
 function ofNode({ node, total, left }: NodeCount, branches: readonly Branch[], style: Style): string {
-  const own = branches.filter((branch) => branch.node === node)
-  const head = `${style.paint('strong', style.safe(node, 600))}  ${total} actor${total === 1 ? '' : 's'}`
+  const path = nodeActorPath(node)
+  const own = branches.filter((branch) => branch.node === node && branch.path !== path)
+  const head = `${style.paint('strong', style.safe(node, 600))}  ${total} actor${total === 1 ? '' : 's'}  ${style.paint('faint', style.safe(path, 600))}`
   return [head, ...below({ below: own, left }, '', style)].join('\n')
 }
 

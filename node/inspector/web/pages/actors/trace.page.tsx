@@ -1,5 +1,5 @@
-// Records the messages that an actor causes, and shows each trace as a sequence diagram.
-import { useState } from 'react'
+// Shows the steps of the actors that match a pattern. For one actor, it also draws all that its messages cause.
+import { Fragment, useState } from 'react'
 import {
   ActorLink,
   Badge,
@@ -19,13 +19,16 @@ import {
 import { plural } from '../../data/format.ts'
 import { SequenceDiagram } from './sequence-diagram.tsx'
 import { TableCard } from '../../components/table.tsx'
+import { TraceSteps } from '../trace-steps.tsx'
 import type { MessageSpan } from '../../../../commands/admin/tracing/span-recorder.ts'
 import type { ReactNode } from 'react'
 
 export default function Trace(): ReactNode {
   const [actor, setActor] = useUrlState('actor')
   const [attempt, setAttempt] = useState(0)
-  const record = (values: { actor: string }): void => {
+  const [options, setOptions] = useState({ message: '', showsValues: false })
+  const record = (values: { actor: string; message: string; shown: string }): void => {
+    setOptions({ message: values.message.trim(), showsValues: values.shown === 'values' })
     setActor(values.actor.trim())
     setAttempt(attempt + 1)
   }
@@ -35,14 +38,33 @@ export default function Trace(): ReactNode {
       description="Follow an actor’s next messages, and all that they cause, across threads and nodes"
     >
       <Form inline submit="Record" onSubmit={record}>
-        <Field key={actor} label="Actor" name="actor" placeholder="Path" defaultValue={actor} required />
+        <Field
+          key={actor}
+          label="Actor"
+          name="actor"
+          placeholder="Path or pattern"
+          defaultValue={actor}
+          required
+        />
+        <Field label="Message name" name="message" placeholder="All" />
+        <Field
+          label="Show"
+          name="shown"
+          options={[
+            { value: 'names', label: 'Names' },
+            { value: 'values', label: 'Payloads and state' },
+          ]}
+        />
       </Form>
       {actor === '' ? (
         <Card>
           <Empty title="Enter the path of an actor to start" />
         </Card>
       ) : (
-        <Recording key={`${attempt} ${actor}`} actor={actor} />
+        <Fragment key={`${attempt} ${actor}`}>
+          {!actor.includes('*') && <Recording actor={actor} />}
+          <TraceSteps actor={actor} {...options} />
+        </Fragment>
       )}
     </Page>
   )

@@ -1,0 +1,15 @@
+// Actors for the tests of commands on actors that move.
+import { defineActor } from 'troupe'
+
+export const rover = defineActor('rover', {
+  moves: 'anywhere',
+  state: () => ({ steps: [] }),
+  on: {
+    step: ({ state }, number) => state.steps.push(number),
+    steps: ({ state }) => state.steps,
+    ping: () => 'pong',
+    crash() {
+      throw new Error('broken')
+    },
+  },
+})
