@@ -13,7 +13,8 @@ import { Namespaces } from './hosts/namespaces.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { unlessAborted } from '../../runtime/time/timeout.ts'
 import { broken, kept } from '../testing/checkers/verdict.ts'
-import type { Random } from '../../runtime/contracts/random.ts'
+import { appImpactOf } from './report/app-impact.ts'
+import { victimsOf } from './faults/chaos-fault.ts'
 import type { ChaosFault, Lane, Target, Undo } from './faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './plan/chaos-plan.ts'
 import type { Convergence } from './members/chaos-cluster.ts'
@@ -22,6 +23,7 @@ import type { RunDatabase } from './hosts/run-database.ts'
 import type { Testbed } from './hosts/testbed.ts'
 import type { Judgement } from '../testing/judge-run.ts'
 import type { RunLog } from '../testing/history/run-log.ts'
+import type { AppImpact } from './report/app-impact.ts'
 
 /** Tolerance for late ask completion on an overloaded machine. */
 const askTickMs = 2_000
@@ -63,6 +65,8 @@ export interface DoneStep extends ChaosStep {
   readonly availability?: Availability
   /** Whether a request was under way when it began: one of the app's test, or without an app a write of the workload. */
   readonly metWork?: boolean
+  /** With `--app`. */
+  readonly app?: AppImpact
 }
 
 export interface ChaosOutcome {
@@ -148,7 +152,7 @@ class ChaosRun {
       Object.assign(
         step,
         { availability: availabilityOf(log, step.number) },
-        app === undefined && { metWork: hasMetWrite(log, step.number) },
+        app === undefined ? { metWork: hasMetWrite(log, step.number) } : { app: appImpactOf(log, step) },
       ),
     )
     return { log, done, judgements }
@@ -176,7 +180,7 @@ class ChaosRun {
 
   async #perform(fault: ChaosFault, step: ChaosStep, number: number, began: () => void): Promise<void> {
     const cluster = this.#cluster
-    const victims = victimsOf(step, cluster, seededRandom(this.#options.seed).fork(`victims ${number}`))
+    const victims = victimsOf(step.on, cluster, seededRandom(this.#options.seed).fork(`victims ${number}`))
     const line = { type: 'fault', number, fault: fault.name, on: victims } as const
     const random = seededRandom(this.#options.seed).fork(`step ${number}`)
     const target: Target = { cluster, victims, victim: victims[0] ?? '', random, lastsMs: step.lastsMs }
@@ -235,17 +239,6 @@ class ChaosRun {
   #reportProgress(passedMs: number): void {
     this.#options.progress?.({ passedMs, lastsMs: this.#options.plan.lastsMs, doing: this.#doing })
   }
-}
-
-function victimsOf({ on }: ChaosStep, cluster: ChaosCluster, random: Random): string[] {
-  const { names, leader = names[0] ?? '' } = cluster
-  if (on === 'all') return names
-  if (on === 'some') {
-    const subset = 1 + random.integer(2 ** names.length - 1)
-    return names.filter((_, index) => (subset & (1 << index)) !== 0)
-  }
-  if (on === 'leader') return [leader]
-  return [on === 'follower' ? (names.findLast((name) => name !== leader) ?? leader) : on]
 }
 
 function judgeApp(problems: readonly string[]): Judgement {

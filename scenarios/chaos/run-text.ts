@@ -2,6 +2,7 @@
 import { availabilityText } from './report/availability.ts'
 import { countsOf } from './report/chaos-report.ts'
 import { tableLines } from '../../node/commands/framework/format/columns.ts'
+import { appImpactText } from './report/app-impact.ts'
 import type { Column } from '../../node/commands/framework/format/columns.ts'
 import type { RunSummary } from './report/chaos-report.ts'
 import type { Style } from '../../node/commands/framework/format/style.ts'
@@ -50,6 +51,7 @@ export function runText(answer: RunSummary, style: Style): string {
     '',
     holds === true ? told : style.paint('bad', `${problems[`${holds}`]}; ${told}`),
     ...coverageLines(answer, style),
+    ...appLines(answer, style),
     // The table has room only for the start of a reason.
     ...judgements
       .filter(({ verdict }) => verdict.holds === false)
@@ -71,6 +73,24 @@ export function runText(answer: RunSummary, style: Style): string {
     `report  ${report}`,
     `again   ${replay}`,
   ].join('\n')
+}
+
+function appLines({ done }: RunSummary, style: Style): string[] {
+  const impacts = done.flatMap(({ fault, hasBegun, app }) =>
+    hasBegun && app !== undefined ? { fault, ...app } : [],
+  )
+  if (impacts.length === 0) return []
+  const sum = (field: 'crashes' | 'moves' | 'lost'): number =>
+    impacts.reduce((total, one) => total + one[field], 0)
+  const reached = new Set(impacts.filter(({ isReached }) => isReached).map(({ fault }) => fault))
+  const missed = new Set(impacts.map(({ fault }) => fault)).difference(reached)
+  return [
+    `the app: ${appImpactText({ crashes: sum('crashes'), moves: sum('moves'), lost: sum('lost') })}`,
+    ...(reached.size === 0 ? [] : [`reached the app: ${[...reached].join(', ')}`]),
+    ...(missed.size === 0
+      ? []
+      : [style.paint('warning', `did not reach the app: ${[...missed].join(', ')}`)]),
+  ]
 }
 
 /** With fewer faults that met work in progress, a pass says little. */

@@ -36,6 +36,8 @@ export const runtimeScenarios = [
 export interface LoadedScenario extends ScenarioSpec {
   readonly name: string
   readonly scenario: Scenario
+  /** The file URL of the script. */
+  readonly url: string
   /** File URLs of the modules whose actors it needs. */
   readonly load: readonly string[]
 }
@@ -85,7 +87,7 @@ async function loadScenario(name: string, url: URL): Promise<LoadedScenario> {
   const own = exported.some((one) => one instanceof ActorDefinition || one instanceof App) ? [url.href] : []
   const { app } = scenario.spec
   const located = app === undefined ? {} : { app: new URL(built(app, url), url).href }
-  return { ...scenario.spec, ...located, name, scenario, load: [...own, ...beside] }
+  return { ...scenario.spec, ...located, name, scenario, url: url.href, load: [...own, ...beside] }
 }
 
 /** A compiled script loads compiled actor modules. */

@@ -6,6 +6,7 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { AppTest } from '../testing/app/app-test.ts'
 import type { Disruption } from '../chaos/attach/pauses.ts'
 import type { Node } from '../../node/node.ts'
+import type { Random } from '../../runtime/contracts/random.ts'
 
 /** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
 export type Mode = 'sim' | 'local' | 'attach'
@@ -39,6 +40,8 @@ export interface EnvironmentOptions {
   readonly chaos?: boolean | undefined
   /** The node operations that the scenario declares. */
   readonly acts?: readonly Act[] | undefined
+  /** The faults of the chaos harness that the scenario declares. */
+  readonly faults?: readonly string[] | undefined
   /** For local mode: a PostgreSQL URL to use instead of embedded journals. */
   readonly store?: string | undefined
   /** Additional seed addresses. */
@@ -50,6 +53,26 @@ export interface EnvironmentOptions {
 export interface ServiceAddress {
   readonly url: string
   readonly token: string
+}
+
+export interface FaultOptions {
+  /** A node's name, `leader`, `follower`, `some`, `all`, or the node that hosts an actor. Default: the fault's usual target. */
+  readonly on?: string | { readonly hosting: { readonly path: string } }
+  /** Default: the middle of the fault's usual range. */
+  readonly lastsMs?: number
+}
+
+export interface FaultReport {
+  readonly victims: readonly string[]
+  /** The longest outage of each steady state, by its description. */
+  readonly outagesMs: Readonly<Record<string, number>>
+}
+
+export interface FaultOrder {
+  readonly name: string
+  readonly victims: readonly string[]
+  readonly lastsMs: number
+  readonly random: Random
 }
 
 export interface Environment extends AsyncDisposable {
@@ -77,6 +100,8 @@ export interface Environment extends AsyncDisposable {
   /** Cuts one link, in addition to earlier cuts. */
   cutLink?(one: string, other: string): Promise<void> | void
   heal?(): Promise<void> | void
+  /** Begins a fault of the chaos harness. @returns what ends it */
+  inject?(order: FaultOrder): Promise<(() => Promise<unknown>) | undefined>
 }
 
 /** The unsupported operations of each mode, with reasons. */
@@ -112,6 +137,13 @@ export function checkActs(mode: Mode, acts: readonly Act[], allowsChaos: boolean
       details: { mode, act },
     },
   )
+}
+
+export function faultImpossible(mode: Mode, fault: string, why: string): Fault {
+  return new Fault('act-impossible', `Cannot inject "${fault}" in the mode ${mode}: ${why}`, {
+    hint: `Change the scenario's faults, or try --mode ${mode === 'sim' ? 'local' : 'sim'}.`,
+    details: { mode, fault },
+  })
 }
 
 /** @throws {Fault} `node-unknown` */

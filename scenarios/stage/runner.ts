@@ -4,9 +4,10 @@ import { Fault } from '../../runtime/faults/fault.ts'
 import { findScenario } from './catalogue.ts'
 import { loadAppTest } from '../testing/app/app-test.ts'
 import { Stage } from './stage.ts'
+import { seededRandom } from '../../runtime/contracts/random.ts'
 import type { Mode, Environment, EnvironmentOptions } from './environment.ts'
 import type { LoadedScenario } from './catalogue.ts'
-import type { SaidLine } from './stage.ts'
+import type { FaultInjector, SaidLine } from './stage.ts'
 
 export interface PlayOrder extends Pick<
   EnvironmentOptions,
@@ -56,6 +57,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   }
   checkActs(mode, loaded.acts ?? [], options.chaos)
   const count = countOf(loaded, options.nodes)
+  const injector = await injectorFor(loaded, count, options)
   const { threads = 0, isDurable = loaded.app !== undefined, kinds = {}, load, config = {} } = loaded
   if (options.store !== undefined && mode !== 'local')
     throw new Fault('argument-invalid', `Cannot run "${loaded.name}" with --store in the mode ${mode}`, {
@@ -73,6 +75,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     threads,
     isDurable,
     acts: loaded.acts,
+    faults: loaded.faults,
     serves: loaded.serves,
     load,
     config: { ...(test && { [test.app.name]: test.options.config ?? {} }), ...config },
@@ -82,6 +85,7 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     mode,
     acts: loaded.acts ?? [],
     allowsChaos: options.chaos === true,
+    injector,
     said: (line) => options.said?.(line),
   })
   const last = await environment.through(loaded.play(stage))
@@ -98,6 +102,20 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   }
 }
 
+/** Loads the chaos harness only for a scenario that uses it. @throws {Fault} those of `checkFaults` */
+async function injectorFor(
+  loaded: LoadedScenario,
+  count: number,
+  { mode, seed }: PlayOrder,
+): Promise<FaultInjector | undefined> {
+  const { faults = [] } = loaded
+  if (faults.length === 0) return undefined
+  const { checkFaults, runFault } = await import('./experiment.ts')
+  checkFaults(mode, loaded, count)
+  const random = seededRandom(seed).fork('faults')
+  return { faults, run: (experiment, name, options) => runFault({ ...experiment, random }, name, options) }
+}
+
 function countOf({ name, nodes = 0 }: LoadedScenario, asked: number = nodes): number {
   if (asked >= nodes) return asked
   throw new Fault('argument-invalid', `Cannot run "${name}" with ${asked} nodes: it needs ${nodes}`, {
@@ -111,6 +129,8 @@ async function openEnvironment(mode: Mode, options: EnvironmentOptions): Promise
     case 'sim':
       return await (await import('./sim-environment.ts')).SimEnvironment.open(options)
     case 'local':
+      if ((options.faults ?? []).length > 0)
+        return await (await import('./testbed-environment.ts')).TestbedEnvironment.open(options)
       return await (await import('./local-environment.ts')).LocalEnvironment.open(options)
     case 'attach':
       return await (await import('./attached-environment.ts')).AttachedEnvironment.open(options)

@@ -17,6 +17,7 @@ import { runScenario } from './runner.ts'
 import { table } from '../../node/commands/framework/format/view.ts'
 import { tableLines } from '../../node/commands/framework/format/columns.ts'
 import { defineCommand } from '../../node/commands/framework/define.ts'
+import { withScriptLine } from './script-failure.ts'
 import type { Column } from '../../node/commands/framework/format/columns.ts'
 import type { Command } from '../../node/commands/framework/define.ts'
 import type { Mode } from './environment.ts'
@@ -116,6 +117,8 @@ const run: Command = defineCommand<RunInput, Played>({
       mode: options.mode ?? loaded.modes?.[0] ?? 'sim',
       signal: context.signal,
       ...(isShown ? { said: (line) => show(line, context) } : {}),
+    }).catch((error: unknown) => {
+      throw withScriptLine(error, loaded.url)
     })
   },
   view: { print: verdictText, isNo: ({ isKept }) => !isKept },

@@ -27,6 +27,8 @@ export interface ScenarioSpec {
   readonly config?: Readonly<Record<string, unknown>>
   /** The node operations that the script uses. Modes without them reject the scenario. */
   readonly acts?: readonly Act[]
+  /** The faults of the chaos harness that the script passes to `stage.fault`. A mode that lacks one rejects the scenario. */
+  readonly faults?: readonly string[]
   /** The modes that it runs in, with its default first. Default: all, with `sim` first. */
   readonly modes?: readonly Mode[]
   /** The expected last line; `…` matches any text. */

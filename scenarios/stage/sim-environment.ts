@@ -5,12 +5,13 @@ import { identityStub } from '../testing/app/app-test.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import { installDeterminismGuard } from '../sim/determinism-guard.ts'
 import { noConnections } from '../sim/substitutes/no-connections.ts'
+import { simulatedFaults } from './simulated-faults.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../testing/test-cluster.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ScriptedTest } from '../sim/app/scripted-test.ts'
 import type { Node } from '../../node/node.ts'
-import type { Kinds, Environment, EnvironmentOptions } from './environment.ts'
+import type { Kinds, Environment, EnvironmentOptions, FaultOrder } from './environment.ts'
 
 export class SimEnvironment implements Environment {
   readonly names: readonly string[]
@@ -95,6 +96,10 @@ export class SimEnvironment implements Environment {
 
   testApp(disrupt: () => Promise<unknown>): Promise<string[]> | undefined {
     return this.#test?.run(this.node, disrupt)
+  }
+
+  async inject(order: FaultOrder): Promise<(() => Promise<unknown>) | undefined> {
+    return await simulatedFaults[order.name]?.(this, order)
   }
 
   kill(name: string): void {

@@ -3,9 +3,11 @@ import { Fault } from '../../runtime/faults/fault.ts'
 import { checkActs, checkKnown } from './environment.ts'
 import { applyPauses, checkDisruption } from '../chaos/attach/pauses.ts'
 import { pause } from '../../runtime/time/pause.ts'
+import { SteadyState } from './steady-state.ts'
 import type { Disruption } from '../chaos/attach/pauses.ts'
-import type { Act, Mode, Environment, ServiceAddress } from './environment.ts'
+import type { Act, Mode, Environment, FaultOptions, FaultReport, ServiceAddress } from './environment.ts'
 import type { Node } from '../../node/node.ts'
+import type { Experiment } from './experiment.ts'
 
 /** Polling interval of `until`. */
 const pollIntervalMs = 25
@@ -20,6 +22,12 @@ export interface SaidLine {
   readonly text: string
 }
 
+/** Present if the scenario declares `faults`. @internal */
+export interface FaultInjector {
+  readonly faults: readonly string[]
+  run(experiment: Omit<Experiment, 'random'>, name: string, options: FaultOptions): Promise<FaultReport>
+}
+
 export class Stage {
   readonly mode: Mode
   readonly lines: SaidLine[] = []
@@ -28,6 +36,8 @@ export class Stage {
   readonly #allowsChaos: boolean
   readonly #onLine: (line: SaidLine) => void
   readonly #startMs: number
+  readonly #steadyStates: SteadyState[] = []
+  readonly #injector: FaultInjector | undefined
 
   constructor(
     environment: Environment,
@@ -36,13 +46,21 @@ export class Stage {
       acts,
       allowsChaos = false,
       said,
-    }: { mode: Mode; acts: readonly Act[]; allowsChaos?: boolean; said: (line: SaidLine) => void },
+      injector,
+    }: {
+      mode: Mode
+      acts: readonly Act[]
+      allowsChaos?: boolean
+      said: (line: SaidLine) => void
+      injector?: FaultInjector | undefined
+    },
   ) {
     this.mode = mode
     this.#environment = environment
     this.#acts = acts
     this.#allowsChaos = allowsChaos
     this.#onLine = said
+    this.#injector = injector
     this.#startMs = environment.clock.now()
   }
 
@@ -118,6 +136,40 @@ export class Stage {
         },
       )
     this.say("the app's test has passed")
+  }
+
+  /**
+   * Declares a steady state, which every later `fault` probes before, during and after its disruption.
+   * @param probe an outage lasts while it returns false, throws a Fault or does not answer; any other error fails the scenario
+   * @param options.withinMs the longest outage that is allowed; default 30,000
+   */
+  steady(
+    what: string,
+    probe: () => unknown,
+    { withinMs = patienceMsDefault }: { readonly withinMs?: number } = {},
+  ): void {
+    this.#steadyStates.push(new SteadyState(what, probe, withinMs, this.#environment.clock))
+  }
+
+  /**
+   * Injects one of the scenario's `faults`, ends it, and waits until the steady states hold again.
+   * @throws {Fault} `command-failed` an outage was too long · `scenario-invalid` `node-unknown`
+   */
+  async fault(name: string, options: FaultOptions = {}): Promise<FaultReport> {
+    if (this.#injector?.faults.includes(name) !== true)
+      throw new Fault(
+        'scenario-invalid',
+        `Cannot inject "${name}": the scenario does not declare this fault`,
+        {
+          hint: `Add faults: ['${name}'] to the scenario.`,
+        },
+      )
+    const steadyStates = [...this.#steadyStates]
+    return await this.#injector.run(
+      { environment: this.#environment, steadyStates, say: (text) => this.say(text) },
+      name,
+      options,
+    )
   }
 
   /** Kills a node, like kill -9. @throws {Fault} `act-impossible` `node-unknown`, like all node operations */

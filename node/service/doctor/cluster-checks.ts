@@ -96,9 +96,10 @@ export const serviceCheck: AppCommand = defineCommand({
         .values()
         .map((message): Finding => ({ check: 'indexes', level: 'ok', message })),
       // A closed cluster has opened its actors on purpose, but the academy lets its users add nodes.
-      ...(cluster?.messageFilters.isClosed === false || node.apps.has('academy') ? app.cluster.exposures() : []).map(
-        ({ message, hint }) => warning('access', message, hint),
-      ),
+      ...(cluster?.messageFilters.isClosed === false || node.apps.has('academy')
+        ? app.cluster.exposures()
+        : []
+      ).map(({ message, hint }) => warning('access', message, hint)),
       ...formatFindings(node.formatLevel),
       ...(await scheduleFindings(node)),
       ...(cluster === undefined ? [] : holdFindings(cluster.facts)),

@@ -47,3 +47,19 @@ export function netOf({ testbed }: ChaosCluster): Namespaces {
   if (testbed instanceof Namespaces) return testbed
   throw new Error('this fault requires network namespaces')
 }
+
+/** @param on a `TargetRole` or the name of a node */
+export function victimsOf(
+  on: string,
+  { names, leader: elected }: { readonly names: readonly string[]; readonly leader: string | undefined },
+  random: Random,
+): string[] {
+  const leader = elected ?? names[0] ?? ''
+  if (on === 'all') return [...names]
+  if (on === 'some') {
+    const subset = 1 + random.integer(2 ** names.length - 1)
+    return names.filter((_, index) => (subset & (1 << index)) !== 0)
+  }
+  if (on === 'leader') return [leader]
+  return [on === 'follower' ? (names.findLast((name) => name !== leader) ?? leader) : on]
+}

@@ -10,30 +10,34 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'tour',
-    tells: 'moves all roots between nodes repeatedly',
+    tells: "moves all roots, and an app's shards, between nodes repeatedly",
     aims: ['all'],
     nodesMin: 2,
     lastsMs: [1_000, 5_000],
     async begin({ cluster, victims: nodes, lastsMs: ms }) {
       const [first = ''] = nodes
       const tours = cluster.roots.map((root) => cluster.member(first).ask({ do: 'tour', root, nodes, ms }))
-      await Promise.all(tours)
+      await Promise.all([
+        ...tours,
+        cluster.hasApp && cluster.member(first).ask({ do: 'tour-app', nodes, ms }),
+      ])
       return nothingToUndo
     },
   },
   {
     ...load,
     name: 'poison',
-    tells: 'sends two poison messages to each root',
+    tells: "sends two poison messages to each built-in root, and crashes an app's roots and entities",
     lastsMs: [500, 2_000],
-    begin: injectOnTarget(({ cluster }) =>
-      [...cluster.roots, ...cluster.roots].map((root) => ({ do: 'poison', root })),
-    ),
+    begin: injectOnTarget(({ cluster }) => [
+      ...[...cluster.roots, ...cluster.roots].map((root) => ({ do: 'poison', root }) as const),
+      ...(cluster.hasApp ? [{ do: 'crash-app' } as const] : []),
+    ]),
   },
   {
     ...load,
     name: 'flood',
-    tells: 'sends a burst of 20,000 messages to each root',
+    tells: 'sends a burst of 20,000 messages to each built-in root',
     lastsMs: [500, 2_000],
     begin: injectOnTarget(({ cluster }) =>
       cluster.roots.map((root) => ({ do: 'flood', root, count: 20_000 })),

@@ -1,5 +1,6 @@
 // Hosts as Linux network namespaces on one bridge, with partitions and packet loss.
 import { execFile, spawn } from 'node:child_process'
+import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import { DatabaseRelay } from './database-relay.ts'
 import { RunRecord } from './run-record.ts'
@@ -9,7 +10,7 @@ import type { Testbed } from './testbed.ts'
 
 const command = promisify(execFile)
 /** Not routable from outside the namespaces, so concurrent runs can use the same subnet. */
-const subnet = '10.91.0'
+const privateSubnet = '10.91.0'
 const port = 4_001
 
 /**
@@ -20,9 +21,14 @@ export class Namespaces implements Testbed {
   readonly count: number
   readonly record: RunRecord
   databaseRelay: DatabaseRelay | undefined = undefined
+  /** The last host, if it is this process's own namespace, so that a script's node can take part. */
+  readonly ownHost: number | undefined
+  readonly #subnet: string
   #rules = 0
 
-  private constructor(count: number, record: RunRecord) {
+  private constructor(count: number, record: RunRecord, hasOwnHost: boolean) {
+    this.ownHost = hasOwnHost ? count : undefined
+    this.#subnet = hasOwnHost ? unusedSubnet() : privateSubnet
     this.count = count
     this.record = record
   }
@@ -41,9 +47,13 @@ export class Namespaces implements Testbed {
   }
 
   /** Creates hosts 1 to `count`, after cleaning up crashed runs. @param database the only outside address that they reach */
-  static async open(count: number, database?: DatabaseEndpoint): Promise<Namespaces> {
+  static async open(
+    count: number,
+    database?: DatabaseEndpoint,
+    hasOwnHost: boolean = false,
+  ): Promise<Namespaces> {
     await RunRecord.reap()
-    const net = new Namespaces(count, await RunRecord.begin())
+    const net = new Namespaces(count, await RunRecord.begin(), hasOwnHost)
     try {
       await net.#make()
       net.databaseRelay = database && (await DatabaseRelay.open(database, count, net.record.folder))
@@ -55,7 +65,7 @@ export class Namespaces implements Testbed {
   }
 
   address(host: number): string {
-    return `${subnet}.${host}`
+    return `${this.#subnet}.${host}`
   }
 
   /** All hosts use the same port. */
@@ -69,8 +79,17 @@ export class Namespaces implements Testbed {
     variables: Record<string, string> = {},
   ): ChildProcessWithoutNullStreams {
     const { PATH = '', HOME = '' } = process.env
-    const program = ['netns', 'exec', this.hostName(host), process.execPath, ...args]
-    return spawn('ip', program, { env: { PATH, HOME, LANG: 'C.UTF-8', ...variables } })
+    const env = { PATH, HOME, LANG: 'C.UTF-8', ...variables }
+    if (host !== this.ownHost)
+      return spawn('ip', ['netns', 'exec', this.hostName(host), process.execPath, ...args], { env })
+    const child = spawn(process.execPath, args, { env })
+    void this.record.noteProcess(child)
+    return child
+  }
+
+  /** Runs the program `ip` on a host. */
+  async ip(host: number, args: string): Promise<void> {
+    await ip(host === this.ownHost ? args : `-n ${this.hostName(host)} ${args}`)
   }
 
   /** Drops packets in one direction. */
@@ -186,7 +205,11 @@ export class Namespaces implements Testbed {
 
   async #make(): Promise<void> {
     const [bridge, sink] = [this.#bridge, this.#sink]
-    const hosts = Array.from({ length: this.count }, (_, index) => this.hostName(index + 1))
+    const hosts = Array.from({ length: this.count - Number(this.ownHost !== undefined) }, (_, index) =>
+      this.hostName(index + 1),
+    )
+    if (this.ownHost !== undefined)
+      await this.record.note({ made: 'device', name: this.#linkName(this.ownHost) })
     await this.record.note(
       { made: 'device', name: bridge },
       { made: 'device', name: sink },
@@ -197,7 +220,17 @@ export class Namespaces implements Testbed {
     await ip(`link set ${bridge} up`)
     await ip(`link add ${sink} type veth peer name ${sink}y`)
     for (const end of [sink, `${sink}y`]) await ip(`link set ${end} up`)
-    for (let host = 1; host <= this.count; host++) await this.#makeHost(host)
+    for (let host = 1; host <= this.count; host++)
+      await (host === this.ownHost ? this.#makeOwnHost(host) : this.#makeHost(host))
+  }
+
+  async #makeOwnHost(host: number): Promise<void> {
+    const link = this.#linkName(host)
+    await ip(`link add ${link} type veth peer name ${link}o address ${macOf(host)}`)
+    await ip(`link set ${link} master ${this.#bridge} up`)
+    await ip(`addr add ${this.address(host)}/24 dev ${link}o`)
+    await ip(`link set ${link}o up`)
+    await command('tc', ['qdisc', 'add', 'dev', link, 'clsact'])
   }
 
   async #makeHost(host: number): Promise<void> {
@@ -211,6 +244,15 @@ export class Namespaces implements Testbed {
     await ip(`-n ${name} route add 224.0.0.0/4 dev eth0`)
     await command('tc', ['qdisc', 'add', 'dev', link, 'clsact'])
   }
+}
+
+/** This machine gets a route to it, so it must differ from its other networks, and from those of concurrent runs. */
+function unusedSubnet(): string {
+  const used = Object.values(networkInterfaces()).flatMap((addresses = []) =>
+    addresses.map(({ address }) => address),
+  )
+  const subnets = Array.from({ length: 254 }, (_, index) => `10.91.${((process.pid + index) % 254) + 1}`)
+  return subnets.find((subnet) => !used.some((address) => address.startsWith(`${subnet}.`))) ?? privateSubnet
 }
 
 function macOf(host: number): string {

@@ -22,13 +22,11 @@ export async function startEmulation(
   const revert = await startSwitch(net, [names.join(','), JSON.stringify(conditions), seed])
   for (const host of hosts) {
     const name = names[host - 1] ?? ''
-    await command('ip', ['link', 'set', name, 'netns', net.hostName(host)])
-    const inside = async (args: string): Promise<unknown> =>
-      await command('ip', ['-n', net.hostName(host), ...args.split(' ')])
-    await inside(`link set ${name} up`)
+    if (host !== net.ownHost) await command('ip', ['link', 'set', name, 'netns', net.hostName(host)])
+    await net.ip(host, `link set ${name} up`)
     for (const other of hosts)
       if (other !== host && [undefined, host, other].includes(conditions.host))
-        await inside(`route add ${net.address(other)}/32 dev ${name} src ${net.address(host)}`)
+        await net.ip(host, `route add ${net.address(other)}/32 dev ${name} src ${net.address(host)}`)
   }
   return revert
 }

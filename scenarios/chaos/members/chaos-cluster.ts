@@ -60,6 +60,11 @@ export class ChaosCluster implements AsyncDisposable {
     return this.#options.database
   }
 
+  /** Whether the nodes also run an app's or a scenario's actors. */
+  get hasApp(): boolean {
+    return this.#options.workload !== undefined
+  }
+
   /** All expected members, running or not. */
   get names(): string[] {
     return [...this.#configs.keys()].toSorted()
@@ -98,11 +103,11 @@ export class ChaosCluster implements AsyncDisposable {
   ): Promise<MemberProcess> {
     const [first] = this.running.values()
     const token =
-      first === undefined || this.database !== undefined ? undefined : await this.#token(first, kind)
+      first === undefined || this.database !== undefined ? undefined : await this.tokenFrom(first, kind)
     const seeds = [...this.running.values()].map((one) => this.addressOf(one)).slice(0, 2)
     const cluster = {
       folder: join(this.testbed.record.folder, name),
-      ...(kind === 'local' ? {} : { listen: [this.#listenAddress(host)] }),
+      ...(kind === 'local' ? {} : { listen: [this.listenAddress(host)] }),
       seeds,
       ...(this.#options.hasZones === true && { labels: [`zone=${zoneOf(host)}`] }),
       ...options,
@@ -122,7 +127,7 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   addressOf({ host, peer }: MemberProcess): string {
-    return `${this.#listenAddress(host)}${peer === '' ? '' : `/p2p/${peer}`}`
+    return `${this.listenAddress(host)}${peer === '' ? '' : `/p2p/${peer}`}`
   }
 
   /** Restarts a node with its existing keys. */
@@ -235,7 +240,7 @@ export class ChaosCluster implements AsyncDisposable {
     }
   }
 
-  #listenAddress(host: number): string {
+  listenAddress(host: number): string {
     return `/ip4/${this.testbed.address(host)}/tcp/${this.testbed.port(host)}`
   }
 
@@ -282,8 +287,8 @@ export class ChaosCluster implements AsyncDisposable {
     return (await Promise.all(read)).flat()
   }
 
-  async #token(first: MemberProcess, kind: JoinKind): Promise<string> {
-    return (await first.ask({ do: 'token', addresses: [this.#listenAddress(first.host)], kind })) as string
+  async tokenFrom(first: MemberProcess, kind: JoinKind): Promise<string> {
+    return (await first.ask({ do: 'token', addresses: [this.listenAddress(first.host)], kind })) as string
   }
 
   async #each(order: MemberRequest): Promise<void> {

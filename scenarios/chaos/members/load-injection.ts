@@ -3,11 +3,15 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { convertBack } from '../../testing/app/roll-release.ts'
 import { machineMs } from './machine-clock.ts'
 import { threadCrasher } from './thread-crasher.ts'
+import { crashApp, tourApp } from '../../testing/app/app-actors.ts'
+import { logEvent } from './member-log.ts'
 import type { Node } from '../../../node/node.ts'
 
 export type LoadRequest =
   /** Moves a root between nodes for `ms`. */
   | { readonly do: 'tour'; readonly root: string; readonly nodes: readonly string[]; readonly ms: number }
+  | { readonly do: 'tour-app'; readonly nodes: readonly string[]; readonly ms: number }
+  | { readonly do: 'crash-app' }
   /** Sends a burst of no-op messages. */
   | { readonly do: 'flood'; readonly root: string; readonly count: number }
   | { readonly do: 'poison'; readonly root: string }
@@ -32,6 +36,14 @@ export async function injectLoad(request: LoadRequest, node: Node): Promise<unkn
   switch (request.do) {
     case 'tour':
       return await tour(request, node)
+    case 'tour-app':
+      return logEvent({
+        type: 'note',
+        kind: 'app-moves',
+        why: `${await tourApp(node, request.nodes, request.ms)}`,
+      })
+    case 'crash-app':
+      return logEvent({ type: 'note', kind: 'app-kills', why: `${await crashApp(node)}` })
     case 'flood': {
       const ref = node.find(request.root)
       for (let count = 0; count < request.count; count++) ref?.tell('noise', count)

@@ -1,7 +1,6 @@
 // Entry point of a chaos node process. Reads requests from stdin and logs events to stdout.
 import { createInterface } from 'node:readline'
-import { joinCluster, foundCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
-import { connectToJoinServer } from '../../../node/cluster/trust/join/join-client.ts'
+import { foundCluster, makeToken } from '../../../node/cluster/trust/trust-commands.ts'
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { secondReleaseVariable } from '../../testing/app/roll-release.ts'
 import { MessageWorkload } from './message-workload.ts'
@@ -12,22 +11,20 @@ import { injectLoad } from './load-injection.ts'
 import { findLedger, PaymentWorkload } from './payment-workload.ts'
 import { NameRaceWorkload } from './name-race-workload.ts'
 import { setEpochSource, incarnationVariable, logEvent } from './member-log.ts'
-import { scryptPowerBounds } from '../../../node/cluster/trust/file-cipher.ts'
 import { voterIdOf } from '../../../node/cluster/consensus/voter-id.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { preventExitDeadlock } from '../../../node/platform/system/garbage-collector.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
-import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
-import { SystemPathGuard } from '../../../node/cluster/trust/path-guard.ts'
 import { recordingEntity, hangingActor, recordingActor } from './recording-actors.ts'
 import { connectThroughRelay } from '../hosts/database-relay.ts'
+import { logAppEvents } from './app-events.ts'
+import { joinRun, runPassphrase, runTrust } from './run-trust.ts'
 import type { RelayRoute } from '../hosts/database-relay.ts'
 import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
 import type { JoinKind } from '../../../node/cluster/trust/join/token-store.ts'
 import type { LoadRequest } from './load-injection.ts'
 import type { Node } from '../../../node/node.ts'
-import type { TrustCommandOptions } from '../../../node/cluster/trust/trust-commands.ts'
 
 /** Startup configuration. */
 export interface MemberPlan {
@@ -39,9 +36,13 @@ export interface MemberPlan {
   readonly store?: { readonly url: string; readonly secret: string }
   readonly databaseRoute?: RelayRoute | undefined
   readonly threads?: number
-  /** Paths of apps that add a workload, and their configuration. */
+  /** Paths of apps that add a workload, their configuration, and further modules to load. */
   readonly workload?:
-    | { readonly apps: readonly string[]; readonly config: Record<string, unknown> }
+    | {
+        readonly apps: readonly string[]
+        readonly config: Record<string, unknown>
+        readonly load?: readonly string[]
+      }
     | undefined
   /** Whether it runs version 2 of the volatile entity type. */
   readonly isUpgraded?: boolean
@@ -71,19 +72,12 @@ export type MemberRequest =
   | { readonly do: 'stop'; readonly hangs: boolean }
   | LoadRequest
 
-const passphrase = 'of a run in a namespace'
 const statusEveryMs = 100
 /** Message rounds per payment. */
 const paysEvery = 5
 const clock = new SystemClock()
 const plan = JSON.parse(process.argv[2] ?? '') as MemberPlan
-const trust: TrustCommandOptions = {
-  disk: new SystemDurableDisk(),
-  guard: new SystemPathGuard(),
-  clock,
-  passphrase,
-  scryptPower: scryptPowerBounds[0],
-}
+const trust = runTrust(clock)
 
 preventExitDeadlock()
 process.on('uncaughtException', (error) => {
@@ -97,9 +91,12 @@ await setUpTrust()
 const node = await startNode({
   name: plan.name,
   ...plan.workload,
-  load: ['recording-actors', 'ledger', 'thread-crasher'].map(siblingModuleUrl),
+  load: [
+    ...['recording-actors', 'ledger', 'thread-crasher'].map(siblingModuleUrl),
+    ...(plan.workload?.load ?? []),
+  ],
   ...(plan.store === undefined
-    ? { cluster: { ...plan.cluster, passphrase }, journal: `${plan.cluster.folder}/journal` }
+    ? { cluster: { ...plan.cluster, passphrase: runPassphrase }, journal: `${plan.cluster.folder}/journal` }
     : { store: { ...plan.store, listen: plan.cluster.listen ?? [] } }),
   ...(plan.threads === undefined ? {} : { threads: plan.threads }),
 })
@@ -111,6 +108,7 @@ const driver = new MessageWorkload(node, clock)
 const payer = new PaymentWorkload(node, clock)
 const racer = new NameRaceWorkload(node, clock, driver)
 watch(node, cluster)
+if (plan.workload !== undefined) logAppEvents(node)
 logEvent({ type: 'up', peer: cluster.facts.member(cluster.member)?.peer })
 listen(node)
 void cluster.failed.then((fault) => {
@@ -122,11 +120,7 @@ void cluster.failed.then((fault) => {
 async function setUpTrust(): Promise<void> {
   const path = `${plan.cluster.folder}/trust`
   if (plan.trust === 'found') await foundCluster(path, trust)
-  else if (plan.trust !== undefined)
-    await joinCluster(path, plan.trust.token, {
-      ...trust,
-      call: (token) => connectToJoinServer(token, clock),
-    })
+  else if (plan.trust !== undefined) await joinRun(plan.cluster.folder, plan.trust.token, clock)
 }
 
 /** Logs membership changes and reports the status periodically. */

@@ -4,6 +4,7 @@ import { htmlStyle } from './html-style.ts'
 import { availabilityText } from './availability.ts'
 import { escapeMarkup } from './escape-markup.ts'
 import { timelineOf } from './timeline.ts'
+import { appImpactText } from './app-impact.ts'
 import type { ChaosReport } from './chaos-report.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
 import type { RunLog } from '../../testing/history/run-log.ts'
@@ -103,12 +104,14 @@ function bar({ kind, fromMs, untilMs, tells, number }: Segment, lastedMs: number
 
 function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): string {
   const isTroubled = done.some(
-    ({ trouble, appFailures = [] }) => trouble !== undefined || appFailures.length > 0,
+    ({ trouble, app, appFailures = [] }) => (trouble ?? app) !== undefined || appFailures.length > 0,
   )
   const began = new Map(rows.flatMap(({ segments }) => segments.map((one) => [one.number, one] as const)))
   const lines = done
     .toSorted((a, b) => a.number - b.number)
-    .map(({ number, fault, victims, availability, trouble, appFailures = [] }) => {
+    .map(({ number, fault, victims, availability, trouble, app, appFailures = [] }) => {
+      const impact =
+        app === undefined ? [] : app.isReached ? `the app: ${appImpactText(app)}` : 'did not reach the app'
       const segment = began.get(number)
       const [from, until] = [segment?.fromMs ?? 0, segment?.untilMs ?? 0]
       const during = blackouts.filter((one) => one.fromMs - startMs < until && one.untilMs - startMs > from)
@@ -120,7 +123,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
         seconds(until - from),
         silence,
         availabilityText(availability),
-        ...(isTroubled ? [[trouble ?? [], appFailures].flat().join('; ')] : []),
+        ...(isTroubled ? [[trouble ?? [], impact, appFailures].flat().join('; ')] : []),
       ]
       return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${escapeMarkup(cell)}</td>`).join('')}</tr>`
     })

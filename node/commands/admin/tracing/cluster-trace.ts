@@ -128,7 +128,16 @@ const gapCauses: Readonly<Record<string, string>> = {
 
 /** An untrusted node can send anything. */
 function isStep(record: unknown): boolean {
-  const { at, kind, from, path, message, outcome, changes = [], tookMs = 0 } = Object(record) as Record<string, unknown>
+  const {
+    at,
+    kind,
+    from,
+    path,
+    message,
+    outcome,
+    changes = [],
+    tookMs = 0,
+  } = Object(record) as Record<string, unknown>
   return (
     [at, kind, from, path, message, outcome].every((field) => typeof field === 'string') &&
     typeof tookMs === 'number' &&

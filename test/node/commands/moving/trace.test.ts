@@ -65,7 +65,10 @@ test('selects a message, shows no values unless asked, and ends above its rate i
   await cluster.through(ref.ask('ping'))
   for (let number = 0; number < 100; number++) ref.tell('step', number)
   const all = await steps()
-  expect(all.map(({ message, kind }) => (message === '' ? kind : message))).toEqual([...Array(10).fill('step'), 'ended'])
+  expect(all.map(({ message, kind }) => (message === '' ? kind : message))).toEqual([
+    ...Array(10).fill('step'),
+    'ended',
+  ])
   expect(all.filter((step) => 'payload' in step || 'changes' in step)).toEqual([])
   await cluster.advance(100)
   expect(Object.values(nodes).map(({ runtime }) => runtime.traces.count)).toEqual([0, 0, 0])

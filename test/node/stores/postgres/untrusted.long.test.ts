@@ -41,7 +41,9 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     )
 
     await using laptop = await serveInProcess({ name: 'laptop', cluster, apps: [app] })
-    await expect(laptop.node.entity(list, 'ada').ask('items', undefined, patient)).rejects.toMatchObject({ code: 'message-denied' })
+    await expect(laptop.node.entity(list, 'ada').ask('items', undefined, patient)).rejects.toMatchObject({
+      code: 'message-denied',
+    })
     home.node.cluster!.messageFilters.open('test', () => true)
     expect(await laptop.node.entity(list, 'ada').ask('add', 'from the laptop', patient)).toBe(0)
     expect(await home.node.entity(list, 'ada').ask('items', undefined, patient)).toEqual(['from the laptop'])
