@@ -300,6 +300,8 @@ describe('a move', () => {
       await expect(node.move(ref, { thread: 3 })).rejects.toEqual(code('move-refused'))
       await node.move(alone, { thread: 3 })
       await node.move(alone, { thread: 2 })
+      // An empty dedicated thread waits a second for the next root.
+      await node.advance(1_000)
       await expect(node.move(ref, { thread: 3 })).rejects.toEqual(code('thread-unknown'))
       expect([homeOf(node, 'a'), homeOf(node, 'alone')]).toEqual([1, 2])
     })

@@ -62,7 +62,11 @@ test.each([0, 1])(
     const steps = trace({ count: 2, for: 60_000 })
     await expect.poll(() => second.node.runtime.traces.count).toBe(1)
     await second.node.entity(wallet, 'ada').ask('add', { amount: 1 })
-    expect(await steps).toMatchObject([{ kind: 'sent' }, { message: 'add', outcome: 'handled' }])
+    expect(await steps).toMatchObject([
+      { kind: 'created' },
+      { kind: 'sent' },
+      { message: 'add', outcome: 'handled' },
+    ])
 
     await second.node.admin.erase(actor)
     const { entries, groups } = JSON.parse(readFileSync(join(data, 'apps/inspector/logs.json'), 'utf8'))
