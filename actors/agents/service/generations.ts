@@ -262,13 +262,10 @@ export class Generations {
     if (status === 'running') return this.approve(id, name, title)
     const document = (await import('../data/yaml-document.ts')).editableDocument(yaml)
     if (isRenamed) document.set('name', name)
-    // The default target is named after the pipeline, and may by now belong to another pipeline with that name.
+    // The default target is named after the pipeline. Another draft may have the same name, now or later.
     const target = ['tasks', 'load', 'write', 'path']
     for (const extension of isRenamed && !isNamed ? ['csv', 'duckdb'] : [])
-      if (
-        document.getIn(target) === `output/${pipeline?.name}.${extension}` &&
-        (await this.#hasPipeline(pipeline?.name))
-      )
+      if (document.getIn(target) === `output/${pipeline?.name}.${extension}`)
         document.setIn(target, `output/${name}.${extension}`)
     if (title) document.set('title', title)
     const definition = isRenamed || title ? document.toString() : yaml
@@ -299,10 +296,6 @@ export class Generations {
         .ask('learn', { id, request, sql: pipeline?.tasks['query']?.sql ?? '' }, retried)
     await this.#change(id, { from: ['approving', 'ready'], set: { status: 'approved', saved } })
     return saved
-  }
-
-  async #hasPipeline(name: string = ''): Promise<boolean> {
-    return (await askCatalog(this.#context.node, (ref) => ref.ask('pipelines', this.#project))).includes(name)
   }
 
   async reject(id: string): Promise<void> {

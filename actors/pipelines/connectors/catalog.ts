@@ -50,6 +50,7 @@ const severalFiles: Options = {
   series: onRead('boolean', 'count a copy of a file once, and fail if a file lacks a used column'),
   fileColumn: onRead('text', "a column to add, with the name of each row's file"),
   rename: onRead('map', 'the name to use for each column that some files call otherwise'),
+  encodings: onRead('map', 'the encoding of each file that differs from the others, by its name'),
 }
 const onGap: OptionSpec = {
   ...onRead('text', 'what to do if the broker has dropped unread messages; default fail'),

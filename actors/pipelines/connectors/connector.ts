@@ -1,4 +1,5 @@
 // The interface that every source and sink implements.
+import type { ShapeCheck } from './series/shape.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { TypingOptions } from '../data/typing.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -70,6 +71,10 @@ export interface ReadContext extends ConnectorContext {
   readonly transforms?: readonly (readonly unknown[])[] | undefined
   /** Receives the names of the files whose rows were read. */
   readonly onFiles?: ((names: readonly string[]) => void) | undefined
+  /** Receives the time at which the newest of the listed files was written. */
+  readonly onModified?: ((atMs: number) => void) | undefined
+  /** Set in a run. A reader of files lets it check their rows. */
+  readonly shape?: ShapeCheck | undefined
   /** The rows go to PostgreSQL sinks only, and through no other task. */
   readonly isPostgresCopy?: boolean | undefined
 }

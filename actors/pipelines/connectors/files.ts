@@ -6,6 +6,7 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault, S3Client } from 'troupe'
+import { forOneFile } from '../data/question.ts'
 import { messageOf } from '../data/libraries.ts'
 import { hasUnknownColumns, RecordWriter } from '../data/records.ts'
 import { formatOfPath, formats } from '../formats/formats.ts'
@@ -35,6 +36,8 @@ interface FileOptions extends FormatOptions {
   readonly format?: FormatName
   readonly hide?: readonly string[]
   readonly onlyNew?: boolean
+  /** By the name of a file. */
+  readonly encodings?: Readonly<Record<string, string>>
   readonly fileColumn?: string
   readonly cursor?: string
 }
@@ -116,6 +119,8 @@ export async function readListed(
   options: FileOptions,
   context: ReadContext,
 ): Promise<ReadResult> {
+  const times = listed.flatMap(({ stats }) => stats?.mtimeMs ?? [])
+  if (times.length > 0) context.onModified?.(times.reduce((newest, time) => Math.max(newest, time)))
   if (options.onlyNew !== true)
     return readFiles(
       listed.map(({ name }) => name),
@@ -150,11 +155,17 @@ async function readFiles(
   const currencies = new Map<string, string>()
   const nearlyTyped = new Set<string>()
   const onNearlyTyped = (column: string): void => void nearlyTyped.add(newName(column, options.rename))
-  const findLine: FindLine = async ({ path }, cells) =>
-    format.findLine?.(workspace, await gunzip(workspace, path), options, cells)
+  const optionsOf = (name: string): FileOptions => {
+    const encoding = options.encodings?.[basename(name)]
+    return encoding === undefined ? options : { ...options, encoding }
+  }
+  const findLine: FindLine = async ({ name, path }, cells) =>
+    format.findLine?.(workspace, await gunzip(workspace, path), optionsOf(name), cells)
+  // An encoding for the whole source would only turn the question to the files that are readable now.
+  const asksForOneFile = isPattern && (options.encoding ?? typing.previous) !== undefined
 
   async function read({ name, path }: LocalFile, target: Workspace): Promise<FileTable> {
-    const settings = { ...options, ...typing, previous, limit, currencies, namesLines: isNewSource }
+    const settings = { ...optionsOf(name), ...typing, previous, limit, currencies, namesLines: isNewSource }
     try {
       const file = await gunzip(target, path)
       const namesPlaces = isPattern && target === workspace
@@ -182,7 +193,13 @@ async function readFiles(
       if (!Fault.is(error)) throw error
       // Alerts name the file, but no part of an address.
       const details = { ...error.details, ...(!('url' in options) && { file: basename(name) }) }
-      throw Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}`, details })
+      const asked = asksForOneFile ? forOneFile(error, basename(name)) : undefined
+      throw Fault.from({
+        ...error.toJSON(),
+        message: `${basename(name)}: ${error.message}`,
+        hint: asked?.hint ?? error.hint,
+        details: { ...details, ...(asked && { answers: asked.answers }) },
+      })
     }
   }
 
@@ -199,7 +216,7 @@ async function readFiles(
       isSeries,
       readsOnlyNew: options.onlyNew === true,
       isText,
-      encoding: options.encoding,
+      encodingOf: (name) => optionsOf(name).encoding,
       usesNames,
       keepsNames,
       read,
@@ -234,7 +251,9 @@ async function readFiles(
   // A single file has already warned. Its odd value is located only if it has changed the type of a column.
   if (!isPattern)
     for (const { name, type } of typing.previous ?? []) if (type !== 'VARCHAR') nearlyTyped.add(name)
-  await reportOddValues(workspace, all, tables, { nearlyTyped, findLine, warns: isPattern })
+  for (const column of all.columns) if (context.shape?.wasTyped(column) === true) nearlyTyped.add(column.name)
+  const oddPlaces = await reportOddValues(workspace, all, tables, { nearlyTyped, findLine, warns: isPattern })
+  await context.shape?.check({ all, parts: tables, oddPlaces, findLine, isWhole: isSeries })
   const hidden = (options.hide ?? [])
     .filter((name) => name !== fileColumn)
     .map((name) => newName(name, options.rename))

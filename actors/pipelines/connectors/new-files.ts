@@ -52,8 +52,8 @@ export function newFiles(
 }
 
 /**
- * A strict pipeline skips `x (1).csv` if it has the bytes of `x.csv`. Any other pipeline reads it, with a warning, and
- * every pipeline reads an equal `x_north.csv`. A file that only may be a copy is read, with a warning.
+ * Skips `x (1).csv` if it has the bytes of `x.csv`. An equal `x_north.csv`, and a file that only may be a copy, are
+ * read with a warning.
  */
 export async function withoutCopies(
   unread: readonly string[],
@@ -96,7 +96,7 @@ export async function withoutCopies(
     }
   }
   const { once = [], twice = [] } = Object.groupBy(copies, (pair) =>
-    isStrict && pair.some(isNamedAsCopy) ? 'once' : 'twice',
+    pair.some(isNamedAsCopy) ? 'once' : 'twice',
   )
   for (const [times, pairs] of Object.entries({ once, twice }))
     if (pairs.length > 0)

@@ -18,6 +18,8 @@ export interface Column {
   readonly isKey?: boolean
   /** The change column of a capture, as opposed to that of a stored history. */
   readonly isCaptured?: boolean
+  /** A query has dropped the change column, but not the deletes, which now look like rows without values. */
+  readonly hidesDeletes?: boolean
   /** With `isCaptured`: identifies the captured table. */
   readonly origin?: string | undefined
   /** With `isCaptured`: the rows make sense only in a table that has those of the earlier runs. */

@@ -3,7 +3,7 @@
 export interface Answer {
   readonly label: string
   /** What to add to the source. */
-  readonly options: Readonly<Record<string, string | number>>
+  readonly options: Readonly<Record<string, string | number | Readonly<Record<string, string>>>>
 }
 
 export const conventionAnswers: Readonly<Record<'decimal' | 'dateOrder', readonly Answer[]>> = {
@@ -27,4 +27,20 @@ export function footerAnswers(footerRows: number): Answer[] {
 /** Empty unless the error is a question. */
 export function answersOf(error: unknown): readonly Answer[] {
   return (error as { details?: { answers?: Answer[] } } | undefined)?.details?.answers ?? []
+}
+
+/** Turns a question about the encoding into one whose answers apply to this file alone. Undefined for other errors. */
+export function forOneFile(error: unknown, file: string): { answers: Answer[]; hint: string } | undefined {
+  const answers = answersOf(error).flatMap(({ label, options: { encoding } }) =>
+    typeof encoding === 'string' ? [{ label, options: { encodings: { [file]: encoding } } }] : [],
+  )
+  const hint = `Save it like the other files, or name its encoding in the source, as in encodings: { "${file}": "utf-8" }.`
+  return answers.length === 0 ? undefined : { answers, hint }
+}
+
+/** What an answer adds to a source. It keeps the answers that were given for other files. */
+export function answered(source: Readonly<Record<string, unknown>>, { options }: Answer): Answer['options'] {
+  const { encodings } = options
+  if (typeof encodings !== 'object') return options
+  return { encodings: { ...(source['encodings'] as Record<string, string> | undefined), ...encodings } }
 }

@@ -4,6 +4,7 @@ import { Fault } from 'troupe'
 import { changeColumn, scan } from '../data/columns.ts'
 import { Workspace } from '../data/workspace.ts'
 import { openBatch } from '../storage/artifact-store.ts'
+import { contentOf } from './content.ts'
 import { resolveEndpoint, withDriver } from './endpoint.ts'
 import { inWorkspace } from './inspect.ts'
 import { checkRejected, performTask } from './perform-task.ts'
@@ -14,6 +15,7 @@ import type { Consumers } from '../definition/graph.ts'
 import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
 import type { Batch } from '../storage/artifact-store.ts'
 import type { BaselineContext } from './baseline.ts'
+import type { Content } from './content.ts'
 import type { Environment } from './environment.ts'
 import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 import type { ConnectorContext, Driver, ReadContext } from '../connectors/connector.ts'
@@ -65,6 +67,8 @@ export interface Outcome {
   /** The last of the files that a source has read. */
   files?: readonly string[]
   isTargetNew?: boolean
+  /** Of a source or a sink. */
+  content?: Content
   fault?: FaultRecord | undefined
 }
 
@@ -112,6 +116,7 @@ export async function runAttempt(
       return { key, columns: table.columns, rows: table.rows }
     }
     const loadId = `${job.runId}/${name}`
+    let modifiedMs: number | undefined
     const result = await performTask(task, {
       ...job,
       mode: 'run',
@@ -121,6 +126,7 @@ export async function runAttempt(
       inputs,
       loadId,
       onFiles: (names) => void (outcome.files = names.slice(-taskFilesMax)),
+      onModified: (atMs) => void (modifiedMs = atMs),
       onWritten: (rows) => void (outcome.transferred = (outcome.transferred ?? 0) + rows),
     })
     const rejected = await workspace.rejectedRows()
@@ -130,6 +136,11 @@ export async function runAttempt(
       outcome.transferred = (await rowCount(workspace, result.table)) - (rejected?.rows ?? 0)
     await checkRejected(task, workspace, rejected, result.toleratesRejected)
     if (task.read !== undefined) outcome.transferred = await rowCount(workspace, result.table)
+    if ((task.read ?? task.write) !== undefined && result.table !== undefined)
+      outcome.content = {
+        ...(await contentOf(workspace, result.table, job.isIncrement === true)),
+        modifiedMs,
+      }
     outcome.output = await keep(result.table)
     outcome.checkpoint = result.checkpoint
     if (workspace.warnings.length > 0) outcome.warnings = workspace.warnings

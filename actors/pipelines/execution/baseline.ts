@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { normalize } from 'node:path/posix'
 import { Fault } from 'troupe'
+import { ShapeCheck } from '../connectors/series/shape.ts'
 import { quoteName } from '../data/columns.ts'
 import { filledColumns } from '../data/filled-columns.ts'
 import { checkJoins } from '../review/query-checks.ts'
@@ -41,6 +42,22 @@ function report({ workspace, onMissing }: BaselineContext, message: string, reme
   })
 }
 
+/** Naming the encoding of one more file does not make it another source. */
+const definitionOf = ({ read = {} }: TaskSpec, scope: string): string =>
+  digestOf([{ ...read, encodings: undefined }, scope])
+
+/** For the reader of a source's files. Undefined outside a run. */
+export function shapeCheckOf(
+  task: TaskSpec,
+  scope: string,
+  context: BaselineContext,
+): ShapeCheck | undefined {
+  if (context.onMissing === undefined) return undefined
+  const { baseline } = context.checkpoint ?? {}
+  const shape = baseline?.of === definitionOf(task, scope) ? baseline.shape : undefined
+  return new ShapeCheck(context.workspace, shape, (message) => report(context, message, ''))
+}
+
 /** Throws `rows-missing` if the rows have none of the columns that the same definition has read before. */
 export async function judgeSource(
   task: TaskSpec,
@@ -52,7 +69,7 @@ export async function judgeSource(
   // A message cannot be corrected in its broker, so an unusual one would block all later ones.
   const isStream = source.connector.isBroker === true || source.connector.name === 'entities'
   if (context.onMissing === undefined || isStream) return undefined
-  const of = digestOf([task.read, scope])
+  const of = definitionOf(task, scope)
   const { baseline } = context.checkpoint ?? {}
   const before = baseline?.of === of ? (baseline.columns ?? []) : []
   const known = new Set(before.map((name) => name.toLowerCase()))
@@ -122,23 +139,29 @@ export async function judgeTarget(
   return { filled: input.rows > 0 ? [...others, target].slice(-filledTargetsMax) : others }
 }
 
-/** Alerts of joins that do worse than in the last run. The query's inputs must be views of the workspace. */
+/**
+ * Throws `rows-missing` if a join begins to multiply rows, and alerts of one that finds fewer matches than in the last
+ * run. The query's inputs must be views of the workspace.
+ */
 export async function judgeJoins(
   subject: unknown,
   sql: string,
-  { workspace, checkpoint, onMissing }: BaselineContext,
+  context: BaselineContext,
 ): Promise<Baseline | undefined> {
+  const { workspace, checkpoint, onMissing } = context
   if (onMissing === undefined) return undefined
   const of = digestOf(subject)
   const before = checkpoint?.baseline?.of === of ? checkpoint.baseline.joins : undefined
   const joins = []
   for await (const check of checkJoins(workspace, sql)) {
     const last = before?.[joins.length]
-    joins.push(
-      check && { unmatched: check.sides.map((side) => side.unmatched), multiplies: !!check.multiplies },
-    )
+    const multiplies = check?.multiplies !== undefined
+    // A join that has multiplied rows in a successful run may do so again, also after a day on which it has not.
+    const mayMultiply = last?.multiplies === true || last?.mayMultiply === true
+    joins.push(check && { unmatched: check.sides.map((side) => side.unmatched), multiplies, mayMultiply })
     if (!check || !last) continue
-    if (check.multiplies !== undefined && !last.multiplies) workspace.alert(check.multiplies)
+    if (check.multiplies !== undefined && !mayMultiply) report(context, check.multiplies, '')
+    else if (check.multiplies !== undefined && !last.multiplies) workspace.alert(check.multiplies)
     for (const [index, { name, rows, unmatched, needsMatch }] of check.sides.entries()) {
       const earlier = last.unmatched[index] ?? 0
       if (needsMatch && unmatched > earlier)

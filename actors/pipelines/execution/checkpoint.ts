@@ -1,6 +1,7 @@
 // What a pipeline remembers about a task, and which part of it applies to the data that the task reads now.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
+import type { Shape } from '../connectors/series/shape.ts'
 import type { Column } from '../data/columns.ts'
 import type { NamedField } from '../data/field-names.ts'
 import type { Pipeline } from '../definition/pipeline.ts'
@@ -28,14 +29,22 @@ export interface Progress extends CursorState {
   readonly targets?: Targets | undefined
 }
 
+interface JoinBaseline {
+  readonly unmatched: readonly number[]
+  readonly multiplies: boolean
+  /** It has multiplied rows in an earlier run. */
+  readonly mayMultiply?: boolean
+}
+
 /** What later runs compare a task's outcome with. */
 export interface Baseline {
-  /** A hash of the definition to which `columns` and `joins` apply. */
+  /** A hash of the definition to which `columns`, `shape` and `joins` apply. */
   readonly of?: string
   readonly columns?: readonly string[]
+  readonly shape?: Shape | undefined
   /** Whether a source that has had rows returned none, for the first time or again. */
   readonly empty?: 'now' | 'still'
-  readonly joins?: readonly ({ readonly unmatched: readonly number[]; readonly multiplies: boolean } | null)[]
+  readonly joins?: readonly (JoinBaseline | null)[]
   /** Hashes of the targets that a sink has last replaced with some rows. */
   readonly filled?: readonly string[]
 }

@@ -33,6 +33,7 @@ export interface Preview {
   readonly columns: readonly Column[]
   readonly rows: readonly Row[]
   readonly hasMore: boolean
+  readonly isNewestFirst?: boolean
 }
 
 export interface SourceTable extends TableSchema {

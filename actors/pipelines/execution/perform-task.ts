@@ -13,7 +13,7 @@ import { startPython } from '../transforms/python.ts'
 import { runRedact } from '../transforms/redact.ts'
 import { runScript, startJavaScript } from '../transforms/script.ts'
 import { parseQuery, runSql } from '../transforms/sql.ts'
-import { judgeJoins, judgeSource, judgeTarget } from './baseline.ts'
+import { judgeJoins, judgeSource, judgeTarget, shapeCheckOf } from './baseline.ts'
 import { scopeOf } from './checkpoint.ts'
 import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
@@ -35,7 +35,7 @@ export interface TaskContext
     WriteContext,
     EndpointScope,
     Pick<BaselineContext, 'onMissing' | 'isIncrement' | 'emptiedSources'>,
-    Pick<ReadContext, 'onFiles' | 'transforms' | 'isStrict'> {
+    Pick<ReadContext, 'onFiles' | 'onModified' | 'transforms' | 'isStrict'> {
   readonly timeZone?: string | undefined
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
   readonly mode: 'run' | 'dry-run' | 'validate'
@@ -78,8 +78,10 @@ export async function performTask(
       )
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
+    const shapeCheck = shapeCheckOf(task, scopeOf(stable), context)
     const result = await readSource(source, {
       ...context,
+      shape: shapeCheck,
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,
       drift: task.drift,
@@ -94,7 +96,7 @@ export async function performTask(
     const checkpoint = {
       ...result.checkpoint,
       ...(unread !== undefined && { unread }),
-      ...(baseline && { baseline }),
+      ...(baseline && { baseline: { ...baseline, ...(shapeCheck?.shape && { shape: shapeCheck.shape }) } }),
     }
     // A message cannot be corrected in its broker, so a bad one would block all later ones.
     return { ...result, checkpoint, toleratesRejected: source.connector.isBroker === true }

@@ -25,7 +25,7 @@ export interface SourceRequest
   extends
     ConnectorContext,
     Partial<SinkNeeds>,
-    Pick<ReadContext, 'transforms' | 'onFiles' | 'cursorField' | 'isStrict' | 'allowsEmpty'> {
+    Pick<ReadContext, 'transforms' | 'onFiles' | 'cursorField' | 'isStrict' | 'allowsEmpty' | 'shape'> {
   readonly checkpoint?: Checkpoint | undefined
   readonly formerCheckpoints?: Checkpoints | undefined
   /** Identifies the selected data. Default: by the resolved options. */

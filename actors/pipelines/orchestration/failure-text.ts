@@ -13,7 +13,7 @@ const kinds: Readonly<Record<string, string>> = {
   'option-invalid': 'a setting is wrong',
   'paging-invalid': 'the pages of the API are incomplete',
   'rows-lost': 'rows would be lost',
-  'rows-missing': 'rows are missing',
+  'rows-missing': 'rows are missing, or differ from the usual ones',
   'rows-rejected': 'rows were rejected',
   'schema-drifted': 'the columns have changed',
   'sql-failed': 'the query has failed',

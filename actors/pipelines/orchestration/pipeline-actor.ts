@@ -8,7 +8,8 @@ import { findAnomalies, findLosses } from './anomalies.ts'
 import { latestDue, skippedWarnings } from './catch-up.ts'
 import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
 import { mailReaders, recipientQueue, reportRun, resultQueue } from './report.ts'
-import { newerWriterOf } from './run-order.ts'
+import { withEarlierTimes } from './freshness.ts'
+import { lastSuccessOf, newerWriterOf } from './run-order.ts'
 import { runActor } from './run-actor.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Params, Pipeline } from '../definition/pipeline.ts'
@@ -153,7 +154,7 @@ export const pipelineActor = defineActor('pipeline', {
         throw conflict(`The stored rows of run ${number} have expired`, 'Start a new run.')
       if (isSuperseded) throw conflict(`A later run has read the rows of run ${number}`, 'Start a new run.')
       if (accepts && run.fault?.code !== 'rows-missing')
-        throw conflict(`Run ${number} has not failed because of missing rows`, 'Rerun it without --accept.')
+        throw conflict(`Run ${number} has not stopped for a decision`, 'Rerun it without --accept.')
       const newer = newerWriterOf(run, self.state.runs, pipeline)
       if (newer !== undefined)
         throw conflict(`Run ${newer.number} has a newer result than run ${number}`, 'Start a new run.')
@@ -163,8 +164,13 @@ export const pipelineActor = defineActor('pipeline', {
 
     async finished(
       self: PipelineSelf,
-      { alerts = [], losses = [], newTargets = [], results = [], ...result }: RunResult,
+      { alerts = [], losses = [], newTargets = [], results = [], ...reported }: RunResult,
     ): Promise<void> {
+      const last = lastSuccessOf(self.state.runs)
+      const result = {
+        ...reported,
+        ...(reported.changes && { changes: withEarlierTimes(reported.changes, last) }),
+      }
       const run = { ...requireRun(self.state, result.number), ...result, endedMs: self.now() }
       const anomalies = [
         ...losses,

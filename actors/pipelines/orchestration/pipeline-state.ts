@@ -3,6 +3,7 @@ import type { FaultRecord } from 'troupe'
 import type { Params, Pipeline } from '../definition/pipeline.ts'
 import type { Checkpoint } from '../execution/checkpoint.ts'
 import type { Verification } from '../verification/verify.ts'
+import type { Change } from './freshness.ts'
 import type { RunResult, RunStatus } from './run-state.ts'
 
 /** Versions that a pipeline keeps. */
@@ -35,6 +36,7 @@ export interface RunSummary {
   readonly startedMs?: number
   /** See `RunResult`. */
   readonly readMs?: number
+  readonly changes?: readonly Change[] | undefined
   readonly endedMs?: number | undefined
   readonly rowsRead?: number
   readonly rowsWritten?: number
@@ -169,11 +171,6 @@ export function isOutdated({ number }: Pick<RunSummary, 'number'>, runs: readonl
 
 export function isFinished({ status }: Pick<RunSummary, 'status'>): boolean {
   return status !== 'queued' && status !== 'running'
-}
-
-/** When the run began to read the rows of its result. */
-export function asOfMsOf({ readMs, startedMs, logicalMs }: RunSummary): number {
-  return readMs ?? startedMs ?? logicalMs
 }
 
 export function durationOf({

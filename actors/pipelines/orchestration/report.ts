@@ -4,7 +4,8 @@ import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
 import { failureText } from './failure-text.ts'
 import { lastSuccessOf } from './run-order.ts'
-import { asOfMsOf, durationOf, isOutdated } from './pipeline-state.ts'
+import { asOfMsOf, sourcesOf, unchangedSinceMsOf } from './freshness.ts'
+import { durationOf, isOutdated } from './pipeline-state.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
@@ -57,8 +58,14 @@ export function mailReaders(
   const { title = name, timeZone } = current?.pipeline ?? {}
   const mail = { project, name, title, timeZone, link: pageOf(self, state, 'pipeline-reports'), results }
   const queue = resultQueue(self, state)
-  if (results.length > 0)
-    return queue.tell('add', { ...mail, runId: run.runId ?? '', asOfMs: asOfMsOf(run) }, { reliable: true })
+  if (results.length > 0) {
+    const times = {
+      asOfMs: asOfMsOf(run),
+      sources: sourcesOf(run),
+      unchangedSinceMs: unchangedSinceMsOf(run),
+    }
+    return queue.tell('add', { ...mail, ...times, runId: run.runId ?? '' }, { reliable: true })
+  }
   if (run.status !== 'failed' || last === undefined) return
   if (state.failingSince !== undefined) return
   const notice = { ...mail, runId: `${last.runId}-stale`, asOfMs: asOfMsOf(last), isStale: true }

@@ -26,6 +26,9 @@ export interface Delivery {
   readonly name: string
   readonly title: string
   readonly asOfMs: number
+  readonly sources?: readonly { readonly name: string; readonly changedMs: number }[]
+  /** Set if the run has delivered the same result as the one before it. */
+  readonly unchangedSinceMs?: number | undefined
   readonly timeZone: string | undefined
   readonly link: string | undefined
   readonly results: readonly Result[]
@@ -119,11 +122,19 @@ function outcomeOf(to: readonly string[], rejections: readonly Rejection[]): Mai
 
 function resultMail(delivery: Delivery, files: NonNullable<Mail['attachments']> | string): Mail {
   const { runId, title, asOfMs, timeZone = 'UTC', link, results, isStale = false } = delivery
-  const time = new Date(asOfMs).toLocaleString('sv', { timeZone, dateStyle: 'short', timeStyle: 'short' })
+  const { sources = [], unchangedSinceMs } = delivery
+  const timeOf = (atMs: number): string =>
+    new Date(atMs).toLocaleString('sv', { timeZone, dateStyle: 'short', timeStyle: 'short' })
+  const time = timeOf(asOfMs)
+  const unchanged = unchangedSinceMs === undefined ? undefined : `unchanged since ${timeOf(unchangedSinceMs)}`
   const lines = [
+    ...(unchanged === undefined ? [] : [`The result is ${unchanged}.`]),
     isStale
       ? `The report could not be updated. Its last result is from ${time} (${timeZone}). The next result will be sent as usual.`
       : `Data from ${time} (${timeZone}).`,
+    ...(sources.length > 1 ? sources : []).map(
+      ({ name, changedMs }) => `${name} last changed on ${timeOf(changedMs)}.`,
+    ),
     ...results.map(
       ({ task, batch, isWhole }) =>
         `${results.length > 1 ? `${task}: ` : ''}${batch.rows} ${batch.rows === 1 ? 'row' : 'rows'}${isWhole ? '' : ' added or changed'}.`,
@@ -133,7 +144,7 @@ function resultMail(delivery: Delivery, files: NonNullable<Mail['attachments']> 
   ]
   return {
     key: hash('sha256', runId).slice(0, 32),
-    subject: `${title.replaceAll(/\s+/g, ' ')}${isStale ? ': not updated since' : ','} ${time}`,
+    subject: `${title.replaceAll(/\s+/g, ' ')}${isStale ? `: not updated since ${time}` : unchanged ? `: ${unchanged}` : `, ${time}`}`,
     text: lines.join('\n'),
     hidesRecipients: true,
     attachments: typeof files === 'string' ? [] : files,

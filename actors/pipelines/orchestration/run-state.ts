@@ -8,6 +8,7 @@ import type { FaultRecord, Ref } from 'troupe'
 import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { Outcome } from '../execution/attempt.ts'
 import type { Checkpoint } from '../execution/checkpoint.ts'
+import type { Change } from './freshness.ts'
 import type { Result } from './results.ts'
 import type { LogLine, Progress } from './task-actor.ts'
 
@@ -75,6 +76,8 @@ export interface RunResult {
   readonly results?: readonly Result[]
   /** After a successful rerun that has kept the rows of a source: when the first of them was read. */
   readonly readMs?: number
+  /** After a success: the rows of each source and sink. */
+  readonly changes?: readonly Change[] | undefined
   /** Its details name the `task`, and the `connection` and `file` if they are known. */
   readonly fault: FaultRecord | undefined
   /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
@@ -223,6 +226,13 @@ function placeOf(pipeline: Pipeline, task: string, { details }: FaultRecord): Re
   return { task, ...(connection !== undefined && { connection }), ...(typeof file === 'string' && { file }) }
 }
 
+function changeOf(pipeline: Pipeline, task: string, { content, startedMs = 0 }: TaskState): Change[] {
+  if (content === undefined) return []
+  const { modifiedMs = startedMs, ...rows } = content
+  const isSource = pipeline.tasks[task]?.read !== undefined
+  return [{ ...rows, task, isSource, changedMs: Math.min(Math.floor(modifiedMs), startedMs) }]
+}
+
 export function resultOf(
   { number, pipeline, incremental, mailsResults, startedMs = 0 }: RunJob,
   tasks: Tasks,
@@ -257,6 +267,7 @@ export function resultOf(
     ...(losses.length > 0 && { losses }),
     ...(isSuccess && mailsResults === true && { results: resultsOf(pipeline, tasks) }),
     ...(isSuccess && readMs < startedMs && { readMs }),
+    ...(isSuccess && { changes: entries.flatMap(([task, state]) => changeOf(pipeline, task, state)) }),
     newTargets: entries.flatMap(([task, { isTargetNew }]) =>
       isTargetNew && keepsRows(pipeline.tasks[task]?.write) ? task : [],
     ),

@@ -6,7 +6,7 @@ import { Fault } from 'troupe'
 import { inWorkspace, previewOf } from '../execution/inspect.ts'
 import { receivePart, requireFile } from '../storage/project-files.ts'
 import { enterProject } from './project-command.ts'
-import { openResult } from './results.ts'
+import { openResult, reportPreviewOf } from './results.ts'
 import { inTimeZone } from '../formats/local-times.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { AppContext } from 'troupe'
@@ -146,7 +146,10 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
           })
         const { timeZone } = (await pipeline(name).info()).pipeline
         const local = await inTimeZone(workspace, table, 'xlsx', timeZone)
-        if (format === 'json') return void reply.send(await previewOf(workspace, local, shownRowsMax))
+        if (format === 'json')
+          return void reply.send(
+            await (rows === 'result' ? reportPreviewOf : previewOf)(workspace, local, shownRowsMax),
+          )
         const { exportForExcel } = await import('../formats/excel-export.ts')
         const file = await exportForExcel(workspace, local, format, decimal)
         app.audit({

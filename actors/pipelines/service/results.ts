@@ -1,21 +1,25 @@
 // All that a `pipeline-result-reader` can get: the list of a project's results, and their rows.
 import { Fault } from 'troupe'
+import { familyOf, quoteName, scan } from '../data/columns.ts'
+import { previewOf } from '../execution/inspect.ts'
 import { listPipelines } from '../orchestration/pipeline-client.ts'
 import { openBatch } from '../storage/artifact-store.ts'
 import { projectCommand } from './project-command.ts'
-import { asOfMsOf } from '../orchestration/pipeline-state.ts'
+import { asOfMsOf, sourcesOf } from '../orchestration/freshness.ts'
 import type { AppCommand } from 'troupe'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Environment } from '../execution/environment.ts'
+import type { Preview } from '../execution/inspect.ts'
 import type { PipelineClient } from '../orchestration/pipeline-client.ts'
 
 export interface ReportView {
   readonly name: string
   readonly title: string
   readonly run: number
-  /** When that run started to read its sources. */
+  /** When the newest of its sources last changed. */
   readonly asOf: string
+  readonly sources: readonly { readonly name: string; readonly changed: string }[]
   /** When a later run failed, if no run has succeeded since. */
   readonly failed: string | undefined
   readonly results: readonly { readonly task: string; readonly rows: number; readonly isWhole: boolean }[]
@@ -39,6 +43,10 @@ export const resultsCommand: AppCommand = projectCommand({
         title: info.pipeline.title ?? info.name,
         run: run.number,
         asOf: new Date(asOfMsOf(run)).toISOString(),
+        sources: sourcesOf(run).map(({ name, changedMs }) => ({
+          name,
+          changed: new Date(changedMs).toISOString(),
+        })),
         failed: failedMs === undefined ? undefined : new Date(failedMs).toISOString(),
         results: results.map(({ task, batch, isWhole }) => ({ task, rows: batch.rows, isWhole })),
       })
@@ -70,4 +78,26 @@ export async function openResult(
     hint: 'Reload the page: a newer run may have replaced the result.',
     details: { status: 404 },
   })
+}
+
+/** A result with more rows than this does not fit on a screen. */
+const screenRows = 31
+
+/** The first rows of a result. A long one that runs forward in time is shown from its newest row instead. */
+export async function reportPreviewOf(workspace: Workspace, table: Table, limit: number): Promise<Preview> {
+  const [first] = table.columns
+  if (first === undefined || familyOf(first.type) !== 'time' || table.rows <= screenRows)
+    return previewOf(workspace, table, limit)
+  const time = quoteName(first.name)
+  const isAscending = await workspace.value(
+    `SELECT bool_and(ok) FROM (SELECT ${time} >= lag(${time}) OVER (ORDER BY file_row_number) AS ok FROM ${scan(table)})`,
+  )
+  if (isAscending !== 'true') return previewOf(workspace, table, limit)
+  const newest = await workspace.table(
+    `FROM ${scan(table)} ORDER BY ${time} DESC, file_row_number LIMIT ${limit + 1}`,
+  )
+  return {
+    ...(await previewOf(workspace, { ...newest, columns: table.columns }, limit)),
+    isNewestFirst: true,
+  }
 }

@@ -16,6 +16,7 @@ export async function undecodableSources(
   const problems = new Map<string, string>()
   for (const [task, { read = {} }] of Object.entries(isDeleted ? {} : (current?.pipeline.tasks ?? {}))) {
     const { connection, connector, path, encoding } = read
+    const encodings = read['encodings'] as Readonly<Record<string, string>> | undefined
     if (connection !== undefined || typeof path !== 'string') continue
     if (!/^(csv|jsonl?)$/.test(connector ?? formatOfPath(path) ?? '')) continue
     for (const root of roots) {
@@ -23,7 +24,10 @@ export async function undecodableSources(
       for (const file of await listFiles(pattern)) {
         const problem = problems.has(task)
           ? undefined
-          : await problemOf(join(dirname(pattern), file.name), encoding as string | undefined)
+          : await problemOf(
+              join(dirname(pattern), file.name),
+              encodings?.[file.name] ?? (encoding as string | undefined),
+            )
         if (problem !== undefined)
           problems.set(
             task,

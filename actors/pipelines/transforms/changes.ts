@@ -13,6 +13,10 @@ async function countOf(workspace: Workspace, table: Table, change: string): Prom
   )
 }
 
+function hidingDeletes(table: Table): Table {
+  return { ...table, columns: Array.from(table.columns, (column) => ({ ...column, hidesDeletes: true })) }
+}
+
 /**
  * If the output still has the input's key, a row that the transform dropped becomes a delete: it was one, or it no
  * longer belongs in the target. Otherwise lost deletes throw `rows-lost`.
@@ -25,10 +29,13 @@ export async function keepDeletes(
   code: string,
 ): Promise<Table> {
   const captured = input.columns.find(({ isCaptured }) => isCaptured === true)
-  if (captured === undefined) return result
+  if (captured === undefined)
+    return input.columns.some(({ hidesDeletes }) => hidesDeletes) ? hidingDeletes(result) : result
   const output = asCaptured(result, captured.origin)
-  if (!hasChanges(output) || input.rows === 0) return output
+  if (input.rows === 0) return output
   const isDeliberate = decidesOnChanges.test(code.replaceAll(passesDeletes, ''))
+  if (!hasChanges(output))
+    return isDeliberate || (await countOf(workspace, input, 'delete')) === 0 ? output : hidingDeletes(output)
   const key = input.columns.filter(({ isKey }) => isKey === true)
   // A column that a query passes through is the same object, unlike an equally named one of another input.
   const isKept = key.length > 0 && key.every((column) => output.columns.includes(column))

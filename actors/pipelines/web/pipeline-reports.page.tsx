@@ -13,6 +13,12 @@ import type { ProjectProps } from './project.tsx'
 const timeOf = (time: string): string =>
   new Date(time).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
 
+/** Each source has its own time, so that a fresh one does not hide one that has stopped. */
+function ageOf({ asOf, sources }: ReportView): string {
+  if (sources.length < 2) return `Data from ${timeOf(asOf)}`
+  return `Data from ${sources.map(({ name, changed }) => `${timeOf(changed)} (${name})`).join(', ')}`
+}
+
 export default function ReportsPage(): ReactNode {
   return <WithProject page="pipeline-reports" needs="result-reader" view={Reports} />
 }
@@ -22,11 +28,7 @@ function Reports({ project, picker }: ProjectProps): ReactNode {
   const [chosen, choose] = useUrlState('name')
   const report = chosen === '' ? query.data?.[0] : query.data?.find(({ name }) => name === chosen)
   return (
-    <Page
-      title={report?.title ?? 'Reports'}
-      description={report && `Data from ${timeOf(report.asOf)}`}
-      actions={picker}
-    >
+    <Page title={report?.title ?? 'Reports'} description={report && ageOf(report)} actions={picker}>
       <Loaded query={query}>
         {(reports) => (
           <Stack>
@@ -83,7 +85,8 @@ function Result({
           <ResultChart preview={preview} />
           {preview.hasMore && (
             <p className="muted">
-              The first {formatNumber(preview.rows.length)} of {formatNumber(rows)} rows. A download has all.
+              The {preview.isNewestFirst ? 'newest' : 'first'} {formatNumber(preview.rows.length)} of{' '}
+              {formatNumber(rows)} rows. A download has all.
             </p>
           )}
           <RowsTable label={title} preview={preview} />

@@ -1,7 +1,7 @@
 // A reader's question about a file, with a button for each answer. An encoding is chosen by looking at the first rows.
 import { useState } from 'react'
 import { Button, Loaded, Row, Stack } from 'troupe/inspector'
-import { answersOf } from '../data/question.ts'
+import { answered, answersOf } from '../data/question.ts'
 import { useCommand } from './commands.ts'
 import { RowsTable } from './rows-table.tsx'
 import type { ReactNode } from 'react'
@@ -20,7 +20,7 @@ interface QuestionProps {
 export function Question({ project, source, fault, onAnswer }: QuestionProps): ReactNode {
   const [tried, setTried] = useState<Answer>()
   const answers = answersOf(fault)
-  const asksEncoding = answers.some(({ options }) => 'encoding' in options)
+  const asksEncoding = answers.some(({ options }) => 'encoding' in options || 'encodings' in options)
   const preview = useCommand<Preview>(
     'connector preview',
     asksEncoding && tried
@@ -47,7 +47,7 @@ export function Question({ project, source, fault, onAnswer }: QuestionProps): R
             {(rows) => <RowsTable label={`First rows as ${tried.label}`} preview={rows} />}
           </Loaded>
           <Row>
-            <Button primary onClick={() => onAnswer(tried.options)}>
+            <Button primary onClick={() => onAnswer(answered(source, tried))}>
               Use {tried.label}
             </Button>
           </Row>

@@ -1,6 +1,6 @@
 // Draws a result whose first column names each row once: lines for dates, and bars for a few labels.
-import { Fragment, useState } from 'react'
-import { Chart, formatNumber, Grid } from 'troupe/inspector'
+import { Fragment } from 'react'
+import { Chart, Grid } from 'troupe/inspector'
 import { isNumeric, textOf } from './rows-table.tsx'
 import type { ReactNode } from 'react'
 import type { Column } from '../data/columns.ts'
@@ -83,30 +83,27 @@ interface DayChartProps {
 }
 
 function DayChart({ label, column, days }: DayChartProps): ReactNode {
-  const [isPointing, setPointing] = useState(false)
   // The axis has its ticks at the browser's midnight, so the points are there too.
   const times = days.map(({ day }) => Date.parse(`${day}T00:00`))
   const cells = days.map(({ row }) => row[column.name] ?? null)
   const exact = new Map(
     cells.flatMap((cell) => (cell === null ? [] : [[Number(cell), textOf(cell, column)]])),
   )
-  const day = isPointing ? 'the day under the pointer' : dateOf(times.at(-1) ?? 0)
   return (
-    <figure
-      style={{ margin: 0, minWidth: 0 }}
-      onMouseOver={({ target }) => setPointing((target as Element).closest('.u-over') !== null)}
-      onMouseLeave={() => setPointing(false)}
-    >
+    <figure style={{ margin: 0, minWidth: 0 }}>
       <figcaption className="muted">{label}</figcaption>
       <Chart
         label={label}
         times={times}
-        format={(value) => exact.get(value) ?? formatNumber(value)}
+        format={(value) =>
+          exact.get(value) ?? textOf(Number(value.toPrecision(15)), { ...column, trimsZeros: true })
+        }
+        legendTime={dateOf}
         // A short range also has ticks within a day.
         formatX={(atMs) => (new Date(atMs).setHours(0, 0, 0, 0) === atMs ? dateOf(atMs) : '')}
         series={[
           {
-            label: `${column.name} on ${day}:`,
+            label: column.name,
             values: cells.map((cell) => (cell === null ? null : Number(cell))),
           },
         ]}

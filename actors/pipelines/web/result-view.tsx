@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react'
 import { Button, Card, Field, Form, formatNumber, formatTime, Notice, Table } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { fitsPattern } from '../definition/file-names.ts'
+import { asOfMsOf } from '../orchestration/freshness.ts'
 import { Downloads, ReplacedVersions, urlOf, useFiles, useUpload } from './files.tsx'
 import { RowsTable } from './rows-table.tsx'
 import type { ReactNode } from 'react'
@@ -86,10 +87,7 @@ function Result({
   const [isWanted, setWanted] = useState(isShown)
   const result = useRows(run.project, address, isWanted)
   return (
-    <Card
-      title={title}
-      actions={<span className="muted">as of {formatTime(run.endedMs ?? run.logicalMs)}</span>}
-    >
+    <Card title={title} actions={<span className="muted">as of {formatTime(asOfMsOf(run))}</span>}>
       <Downloads project={run.project} {...address} label="the whole target" />
       {!isWanted && <Button onClick={() => setWanted(true)}>Show the rows</Button>}
       {result && 'error' in result && <p className="muted">{result.error.message}</p>}

@@ -40,10 +40,11 @@ const monthName = `(?:${monthNames.join('|')})[a-z]*`
 const isoDate = '\\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\\d|3[01])'
 const clock = '(?:[01]?\\d|2[0-3]):[0-5]\\d(?::[0-5]\\d(?:\\.\\d{1,6}0*)?)?'
 
-/** The pattern of a number without a sign, whose thousands may be grouped. */
+/** The pattern of a number without a sign, whose thousands may be grouped, and which may begin with its fraction. */
 export function localDigits(decimal: '.' | ','): string {
   const separator = `[${decimal === '.' ? ',' : '.'} \u00A0\u202F'’]`
-  return `(?:${integer}|[1-9]\\d{0,2}(?:${separator}\\d{3})+)(?:[${decimal}]\\d+)?`
+  const fraction = `[${decimal}]\\d+`
+  return `(?:(?:${integer}|[1-9]\\d{0,2}(?:${separator}\\d{3})+)(?:${fraction})?|${fraction})`
 }
 
 function localNumber(decimal: '.' | ','): Notation {

@@ -104,7 +104,7 @@ test.skipIf(!hasChromium)('a reader sees right figures, or that they are old', a
       chart.x + Number(await reader.page.evaluate(`labels['3/13/26']`)),
       chart.y + 50,
     )
-    await reader.page.getByText('total on the day under the pointer: 300.50').waitFor()
+    await reader.page.getByText('total on 3/13/26: 300.50').waitFor()
     await reader.page.mouse.move(0, 0)
   }
   await shoot(reader, 'reader')

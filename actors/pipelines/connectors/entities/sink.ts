@@ -29,6 +29,14 @@ export async function sendRows(
   context: WriteContext,
 ): Promise<void> {
   const { workspace, loadId } = context
+  if (table.columns.some(({ hidesDeletes }) => hidesDeletes))
+    throw new Fault(
+      'rows-lost',
+      `The input has deletes without their ${changeColumn}, and would send them as empty messages`,
+      {
+        hint: `Select ${changeColumn} too, or leave the deletes out with WHERE ${changeColumn} = 'upsert'.`,
+      },
+    )
   const placeOf = (name: string): number => table.columns.indexOf(requireColumn(table.columns, name))
   const keyPlace = placeOf(entityKey)
   const idPlaces = idempotencyKey?.map(placeOf)

@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs'
 import { Fault } from 'troupe'
 import { quoteName, scaleOf, scan } from '../../data/columns.ts'
 import { Workspace } from '../../data/workspace.ts'
-import { periodsAmong, stemOf } from '../../definition/file-names.ts'
+import { isNamedAsCopy, periodsAmong, stemOf } from '../../definition/file-names.ts'
 import { edgeLines, firstLines, headRows } from './edge-lines.ts'
 import { alertOfLostFiles, alertOfOverlaps, headId } from './file-alerts.ts'
 import { warnOfPossibleCopies } from './possible-copies.ts'
@@ -29,7 +29,7 @@ interface Comparison {
   /** The source has `onlyNew`, which excludes `series`. */
   readonly readsOnlyNew: boolean
   readonly isText: boolean
-  readonly encoding: string | undefined
+  readonly encodingOf: (name: string) => string | undefined
   readonly usesNames: boolean
   /** A cursor remembers each row with the name of its file, and would deliver it again under another name. */
   readonly keepsNames: boolean
@@ -45,10 +45,13 @@ interface ComparedFiles {
   readonly formerNames?: ReadonlyMap<string, string> | undefined
 }
 
-/** A series leaves out its copies. Any other pattern counts them, with a warning. Throws `value-ambiguous`. */
+/**
+ * A series leaves out its copies, and any other pattern those that are named as copies. An equal file under another
+ * name may be another shop's, so it is counted there, with a warning. Throws `value-ambiguous`.
+ */
 export async function compareFiles(
   files: readonly LocalFile[],
-  { isSeries, readsOnlyNew, isText, encoding, usesNames, keepsNames, read }: Comparison,
+  { isSeries, readsOnlyNew, isText, encodingOf, usesNames, keepsNames, read }: Comparison,
   context: ReadContext,
 ): Promise<ComparedFiles> {
   const { workspace } = context
@@ -69,7 +72,7 @@ export async function compareFiles(
     const table = isSeries && !isText ? (await read(file, scratch)).table : undefined
     const edges = table
       ? { head: (await scratch.rows(table, headRows)).map((row) => JSON.stringify(row)), tail: [] }
-      : await (isSeries ? edgeLines(file.path, encoding) : firstLines(file.path))
+      : await (isSeries ? edgeLines(file.path, encodingOf(file.name)) : firstLines(file.path))
     contents.push({ ...file, ...edges, rowsPath: table?.file ?? file.path })
   }
   const stored = (remembersFiles ? context.position : undefined) ?? {}
@@ -81,15 +84,24 @@ export async function compareFiles(
   const copies = await findCopies(contents, periodOf, async (file) =>
     digestOf(isSeries && isText ? await valuesOf((await read(file, scratch)).table, scratch) : file.rowsPath),
   )
+  const { once = [], twice = [] } = Object.groupBy(copies, (pair) =>
+    isSeries || pair.some(({ name }) => isNamedAsCopy(name)) ? 'once' : 'twice',
+  )
   const advice = readsOnlyNew ? '' : '; set series to true to count it once'
-  const outcome = isSeries ? 'is counted once' : `is counted twice${advice}`
-  if (copies.size > 0) {
-    const pairs = Array.from(copies, ([copy, original]) => `${copy.name} of ${original.name}`)
-    workspace.warn(`A copy of a file ${outcome}: ${pairs.toReversed().join(', ')}`)
+  for (const [outcome, found] of [
+    ['once', once],
+    [`twice${advice}`, twice],
+  ] as const) {
+    const pairs = found.map(([copy, original]) => `${copy.name} of ${original.name}`)
+    if (pairs.length > 0)
+      workspace.warn(`A copy of a file is counted ${outcome}: ${pairs.toReversed().join(', ')}`)
   }
-  if (!remembersFiles) return { counted: files }
+  const leftOut = new Set(once.map(([copy]) => copy.name))
+  const kept = files.filter(({ name }) => !leftOut.has(name))
+  // A source that reads only new files takes a second download with other rows for a further delivery.
+  if (isSeries || (!readsOnlyNew && !keepsNames)) refuseRivals(contents, copies, periodOf, isSeries)
+  if (!remembersFiles) return { counted: kept }
   const counted = contents.filter((file) => !copies.has(file))
-  if (isSeries) refuseRivals(contents, copies, periodOf)
   const formerNames = keepsNames ? formerNamesOf(counted, known, periodOf) : undefined
   if (formerNames !== undefined) {
     // A series delivers a renamed file under its former name, so the cursor recognizes the rows.
@@ -106,7 +118,7 @@ export async function compareFiles(
   }
   if (!isSeries) {
     const latest = contents.slice(-seriesFilesMax)
-    return { counted: files, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
+    return { counted: kept, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
   }
   const position = Object.fromEntries(
     counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
@@ -200,6 +212,7 @@ function refuseRivals(
   files: readonly Content[],
   copies: ReadonlyMap<Content, Content>,
   periodOf: (name: string) => string,
+  isSeries: boolean,
 ): void {
   const byStem = new Map(files.map((file) => [stemOf(file.name), file]))
   const named = [...byStem]
@@ -207,6 +220,7 @@ function refuseRivals(
   for (const [stem, file] of named) getOrInsert(byStem, stem.replace(/ ?\(\d+\)$/, ''), file)
   const originalOf = (file: Content): Content => copies.get(file) ?? file
   for (const [stem, file] of named) {
+    if (!isSeries && !isNamedAsCopy(file.name)) continue
     for (const { index } of stem.matchAll(/(?<=\d.*)\D/g)) {
       const rival = byStem.get(stem.slice(0, index))
       if (rival === undefined || originalOf(rival) === originalOf(file)) continue

@@ -13,13 +13,17 @@ interface Part extends FileTable {
   readonly column: Column
 }
 
-/** @param nearlyTyped the columns that are text in some file although most of its values are numbers or dates */
+/**
+ * @param nearlyTyped the columns that are text in some file although most of its values are numbers or dates
+ * @returns the place of an odd value, by its column
+ */
 export async function reportOddValues(
   workspace: Workspace,
   all: Table,
   tables: readonly FileTable[],
   { nearlyTyped, findLine, warns }: { nearlyTyped: ReadonlySet<string>; findLine: FindLine; warns: boolean },
-): Promise<void> {
+): Promise<Map<string, string>> {
+  const places = new Map<string, string>()
   for (const { name } of all.columns.filter(({ type }) => type === 'VARCHAR')) {
     const parts: Part[] = []
     for (const part of tables)
@@ -33,11 +37,13 @@ export async function reportOddValues(
       const place =
         (await placeOf(part.files, { [part.column.name]: value }, findLine)) ?? `${part.name}, record ${row}`
       const cause = `${quoteName(name)} is read as text, because of values such as ${JSON.stringify(value.trim().slice(0, 40))}`
+      places.set(name, place)
       workspace.oddValues.set(name, `${cause} (${place})`)
       if (warns) workspace.warn(`${cause}; declare its type to reject such rows (${place})`)
       break
     }
   }
+  return places
 }
 
 /** Call it after reading each file. */
@@ -52,7 +58,7 @@ export async function placeFirstRejected(
   firstRejected.place = (isRecord(cells) ? await placeOf([file], cells, findLine) : undefined) ?? file.name
 }
 
-async function placeOf(
+export async function placeOf(
   files: readonly LocalFile[],
   cells: Row,
   findLine: FindLine,

@@ -95,7 +95,10 @@ test.for(['JOIN', 'LEFT JOIN'])('a %s warns when it does worse than before', asy
   ]
   expect(await run({ tasks })).toMatchObject({ warnings: worse, anomalies: worse })
   put('b.csv', 'land,m\nPeru,1\nPeru,1\nChad,2\n')
-  expect((await run({ tasks })).warnings).toEqual([expect.stringContaining('multiplies rows')])
+  expect((await run({ tasks })).fault).toMatchObject({
+    code: 'rows-missing',
+    message: expect.stringContaining('multiplies rows'),
+  })
 })
 
 test('a refused run alerts with its cause, reads again in a rerun, and can be accepted once', async () => {
