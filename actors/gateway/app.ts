@@ -5,6 +5,8 @@ import { relay, relayPath, runningGateways } from './chat.ts'
 import { commands } from './commands.ts'
 import { Gateway } from './gateway.ts'
 import { keyStore, keyStorePath } from './keys/key-store.ts'
+import { accountObject } from './responses/account-object.ts'
+import { objectsCommand } from './responses/object-command.ts'
 import { storedResponse } from './responses/stored-response.ts'
 import { addRoutes } from './routes.ts'
 import { settingsCommands } from './settings/commands.ts'
@@ -28,6 +30,7 @@ export const app: App = defineApp({
   requires: ['identity'],
   entities: [
     { definition: storedResponse, idleMs: 10_000 },
+    { definition: accountObject, idleMs: 30_000 },
     { definition: idleUser, idleMs: 10_000 },
     { definition: usageDay, idleMs: 30_000 },
   ],
@@ -48,7 +51,7 @@ export const app: App = defineApp({
     runningGateways.delete(dataDir)
     await state.stop()
   },
-  commands: [...commands, ...settingsCommands, ...usageCommands],
+  commands: [...commands, ...settingsCommands, ...usageCommands, objectsCommand],
   routes: (http, { state }) => addRoutes(http, state),
   metrics({ state }) {
     const { totals, targets } = gatewayStatus(state)

@@ -1,7 +1,8 @@
 // Commands for keys, status, the cache and trying a model.
-import { Fault, defineCommand, param } from 'troupe'
+import { Fault, defineCommand, formatLevels, param } from 'troupe'
 import { complete } from './chat.ts'
 import { internalKey } from './keys/key-store.ts'
+import { change } from './settings/commands.ts'
 import { gatewayStatus, renderStatus } from './status.ts'
 import type { AppCommandContext } from 'troupe'
 import type { GatewayConfig } from './config.ts'
@@ -42,8 +43,9 @@ const createKey = defineCommand({
   },
   async run(
     { name, tenant = name, model, cache, redact, budget, userBudget, period, rpm },
-    { app }: Context,
+    context: Context,
   ) {
+    const { app, node } = context
     if (![name, tenant].every((text) => /^[\p{L}\p{N}_.@-]{1,64}$/u.test(text)))
       throw new Fault('gateway-key-invalid', 'Cannot create a key: its name or tenant is invalid', {
         hint: 'Use 1 to 64 letters, digits and _ . @ -',
@@ -56,6 +58,10 @@ const createKey = defineCommand({
     if (cache === 'semantic') await app.state.cache.embedder?.embed(['test'])
     await app.state.table.load()
     for (const alias of model) app.state.routeOf(alias, internalKey)
+    // A gateway without keys has no tenants yet, so none of them can rely on an object of another.
+    const mayEnforce = node.formatLevel >= formatLevels.gatewayObjects && !app.state.table.enforcesOwners
+    if (mayEnforce && (await app.state.keys.list()).every((each) => each.name === internalKey.name))
+      await change(context, () => ({ enforcesOwners: true }))
     const key = await app.state.keys.create(
       { name, tenant, models: model, cache, redact },
       { budgetUsd: budget, userBudgetUsd: userBudget, period, requestsPerMinute: rpm },

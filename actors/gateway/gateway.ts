@@ -73,7 +73,12 @@ export class Gateway {
     )
     this.clock = host.clock
     this.cache = new ResponseCache(host.clock, host.config.cache)
-    this.responses = new ResponseStore(host.node, this.keys, host.config.responseTtlMs)
+    this.responses = new ResponseStore(
+      host.node,
+      this.keys,
+      { isEnforced: () => this.table.enforcesOwners, warn: (message) => host.log.warn(message) },
+      host.config.responseTtlMs,
+    )
   }
 
   get routes(): ReadonlyMap<string, Route> {
@@ -91,7 +96,7 @@ export class Gateway {
     throw new Fault('model-unknown', `The model "${model.slice(0, 100)}" is not configured for this key`, {
       hint: models
         ? `Use one of: ${models}.`
-        : `Add a provider, for example: --set 'gateway.providers={"local":{"url":"http://localhost:11434/v1","models":["qwen3"]}}'`,
+        : `Add a provider on the gateway's page, or with: --set 'gateway.providers={"local":{"url":"http://localhost:11434/v1","models":["qwen3"]}}'`,
       details: { status: 404 },
     })
   }

@@ -18,6 +18,7 @@ export const formatLevels = {
   guardedRuns: 11,
   keyedCalls: 11,
   managedSchedules: 11,
+  gatewayObjects: 11,
 } as const
 
 /** Logged once for data that was last used with a release before 0.9.0, whose defaults may have differed. */

@@ -6,6 +6,8 @@ import { untranslatable } from '../protocol/errors.ts'
 import { adaptChat, adaptItems, adaptMessages, originOf } from '../protocol/foreign-history.ts'
 import * as messagesToChat from '../protocol/messages-to-chat.ts'
 import * as responsesToChat from '../protocol/responses-to-chat.ts'
+import { ownStops } from '../protocol/stop-sequences.ts'
+import { toolAliases } from '../protocol/tool-aliases.ts'
 import type { Api, ChatRequest, Json, MessagesRequest, RequestBody, Translation } from '../protocol/types.ts'
 import type { Target } from './routing.ts'
 
@@ -32,7 +34,8 @@ export function providerRequest(
   const translations: Translation[] = []
   let api = clientApi
   let body = { ...original }
-  const translate = (translation: Translation, to: Api) => {
+  const translate = (translation: Translation | undefined, to: Api) => {
+    if (translation === undefined) return
     body = translation.request(body) as RequestBody
     translations.unshift(translation)
     api = to
@@ -46,9 +49,17 @@ export function providerRequest(
     // Only the Responses API must be asked for readable reasoning.
     if (mode === 'native') delete body['reasoning_summary']
     if (api === 'responses' && !target.provider.hasResponses) translate(responsesToChat, 'chat')
-    if (api === 'chat' && type === 'anthropic')
+    if (api === 'chat' && type === 'anthropic') {
+      translate(ownStops(body, true), 'chat')
       translate(mode === 'native' ? chatToMessagesWithParts : chatToMessages, 'messages')
-    if (api === 'messages' && type !== 'anthropic') translate(messagesToChat, 'chat')
+    }
+    if (api === 'messages' && type !== 'anthropic') {
+      translate(messagesToChat, 'chat')
+      translate(ownStops(body, false), 'chat')
+    }
+    // A client of the provider's own API gets the provider's verdict on its names.
+    if (mode === 'native' || translations.length > 0)
+      translate(toolAliases(body, translations.length === 0), api)
     body.model = target.model
     if (api === 'messages') body.messages = adaptMessages((body as MessagesRequest).messages)
     if (api === 'chat') body.messages = adaptChat((body as ChatRequest).messages, type === 'openai')

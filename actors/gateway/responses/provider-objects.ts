@@ -3,7 +3,7 @@ import { isObject } from '../protocol/json.ts'
 import type { Json } from '../protocol/types.ts'
 import type { ProviderRequest } from '../providers/provider-request.ts'
 
-type Kind = 'item' | 'conversation' | 'container' | 'file' | 'audio' | 'thread'
+type Kind = 'item' | 'conversation' | 'container' | 'file' | 'store' | 'audio' | 'thread'
 /** With the kind in the name, a tenant cannot claim a shared file by calling it a conversation. */
 export type ObjectName = `${Kind} ${string}`
 
@@ -43,6 +43,7 @@ export function* objectsUsed({ api, body }: ProviderRequest): Generator<ObjectNa
   for (const part of partsOf(body)) {
     // A long conversation has thousands of parts without ids, and a generator for each would be most of its cost.
     if ('file_id' in part || 'file_ids' in part) yield* names('file', part['file_id'], part['file_ids'])
+    if (part['vector_store_ids']) yield* names('store', part['vector_store_ids'])
     if (part['approval_request_id']) yield* names('item', part['approval_request_id'])
     if (part['previous_message_id']) yield* names('thread', part['previous_message_id'])
     if (part['role'] && part['audio']) yield* names('audio', part['audio'])

@@ -1,10 +1,11 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
 import { originField, ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
 import { itemsOf } from '../protocol/responses-to-chat.ts'
+import { accountObjectOf } from './account-object.ts'
 import { eventsIn, isEssential, partialOutput } from './partial-response.ts'
 import { objectsCreated, objectsUsed } from './provider-objects.ts'
 import { linkAt, storedResponse } from './stored-response.ts'
@@ -64,15 +65,28 @@ export interface Ownership {
   record(request: ProviderRequest, answers: readonly (Json | string)[]): Promise<void>
 }
 
+/** What happens when a tenant uses a file or a vector store that another one has used first. */
+interface Owners {
+  isEnforced(): boolean
+  warn(message: string): void
+}
+
 export class ResponseStore {
-  readonly #node: Pick<Node, 'entity'>
+  readonly #node: Pick<Node, 'entity' | 'formatLevel'>
+  readonly #owners: Owners
   readonly #keys: KeyClient
   readonly #ttlMs: number
   /** How long a provider is taken to keep a response. */
   readonly #markTtlMs: number
 
-  constructor(node: Pick<Node, 'entity'>, keys: KeyClient, ttlMs: number = responseTtlMsDefault) {
+  constructor(
+    node: Pick<Node, 'entity' | 'formatLevel'>,
+    keys: KeyClient,
+    owners: Owners,
+    ttlMs: number = responseTtlMsDefault,
+  ) {
     this.#node = node
+    this.#owners = owners
     this.#keys = keys
     this.#ttlMs = ttlMs
     this.#markTtlMs = Math.max(ttlMs, responseTtlMsDefault)
@@ -200,7 +214,10 @@ export class ResponseStore {
         if (names.size > providerObjectsMax) throw tooManyObjects()
         const checkOne = async (name: ObjectName): Promise<void> => {
           const isWritten = !isReadOnly && /^(conversation|container) /.test(name)
-          if (!(await this.#mayUse(name, tenant, isWritten ? centuryMs : undefined)))
+          if (
+            !(await this.#mayUse(name, tenant, isWritten ? centuryMs : undefined)) ||
+            !(await this.#owns(name, tenant))
+          )
             throw notFound(name, 404, name.replace(/ .*/s, '_not_found'))
           known.add(name)
         }
@@ -228,6 +245,18 @@ export class ResponseStore {
         }
       },
     }
+  }
+
+  /** A file or a vector store belongs to the first tenant that uses it, unless an operator has shared it. */
+  async #owns(name: ObjectName, tenant: string): Promise<boolean> {
+    if (!/^(file|store) /.test(name) || this.#node.formatLevel < formatLevels.gatewayObjects) return true
+    const use = { name, tenant, isEnforced: this.#owners.isEnforced() }
+    const verdict = await accountObjectOf(this.#node, name).ask('use', use, retried)
+    if (verdict === 'foreign')
+      this.#owners.warn(
+        `The tenant ${tenant} uses another tenant's ${name.slice(0, 100)}. See "troupe gateway objects".`,
+      )
+    return verdict !== 'refused'
   }
 
   /** With `claimMs`, an object without an owner becomes the tenant's for that long. */

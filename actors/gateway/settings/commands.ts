@@ -11,7 +11,10 @@ import type { Settings } from './settings-store.ts'
 type Context = AppCommandContext<GatewayConfig, Gateway>
 
 /** Succeeds only when every node uses the change. */
-async function change({ app }: Context, edit: (settings: Settings) => Partial<Settings>): Promise<void> {
+export async function change(
+  { app }: Context,
+  edit: (settings: Settings) => Partial<Settings>,
+): Promise<void> {
   await app.state.table.change(edit)
   const problems = await Promise.all(
     app.peers.names.map(async (node) => {
@@ -45,7 +48,11 @@ function commandsFor(noun: 'provider' | 'model', example: string) {
       summary: `Add or replace a ${noun} on all nodes.`,
       role: 'admin',
       examples: [`gateway ${noun} set ${example}`],
-      parameters: { name, config: param.json(`the ${noun}, as in the configuration`) },
+      parameters: {
+        name,
+        config: param.json(`the ${noun}, as in the configuration`),
+        new: param.flag('refuse a name that is taken'),
+      },
       async run(input, context: Context) {
         const { schema } = await import('../config-schema.ts')
         const { issues } = await schema['~standard'].validate({ [field]: { entry: input.config } })
@@ -53,6 +60,14 @@ function commandsFor(noun: 'provider' | 'model', example: string) {
         const path = issue?.path?.slice(2).map((part) => String(typeof part === 'object' ? part.key : part))
         if (issue) throw invalidConfig(`${[noun, ...(path ?? [])].join('.')}: ${issue.message}`)
         if (noun === 'provider') checkHasNoKey(input.config as ProviderConfig)
+        const { table } = context.app.state
+        if (input.new) await table.refresh()
+        if (
+          input.new &&
+          (Object.hasOwn(table.config[field] ?? {}, input.name) ||
+            (noun === 'model' && table.routes.has(input.name)))
+        )
+          throw invalidConfig(`the ${noun} "${input.name}" already exists`)
         await store(context, input.name, input.config)
         return { set: input.name }
       },

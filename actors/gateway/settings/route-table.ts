@@ -66,6 +66,10 @@ export class RouteTable {
     await this.refresh()
   }
 
+  get enforcesOwners(): boolean {
+    return this.#settings.enforcesOwners === true
+  }
+
   get config(): GatewayConfig {
     return withSettings(this.#host.config, this.#settings)
   }

@@ -12,6 +12,8 @@ export interface Settings {
   readonly models: ReadonlyMap<string, ModelConfig | null>
   /** By `PROVIDER/MODEL` or `MODEL`, for targets without a price of their own. */
   readonly prices: ReadonlyMap<string, Price>
+  /** Only its owner may use a provider's file or vector store. Without this, owners are only recorded. */
+  readonly enforcesOwners?: boolean
 }
 
 export const noSettings = (): Settings => ({

@@ -2,7 +2,6 @@
 import {
   Badge,
   Button,
-  Code,
   Loaded,
   Notice,
   Page,
@@ -20,6 +19,7 @@ import {
 } from 'troupe/inspector'
 import { formatUsd } from './format.ts'
 import { Keys } from './keys.tsx'
+import { Models } from './models.tsx'
 import { Playground } from './playground.tsx'
 import { Usage } from './usage.tsx'
 import type { RequestRecord } from '../statistics.ts'
@@ -41,12 +41,7 @@ export default function GatewayPage() {
         {(status) => (
           <Stack>
             {status.targets.length === 0 && (
-              <Stack>
-                <Notice tone="info">
-                  No models are configured. Add a provider, for example a local Ollama:
-                </Notice>
-                <Code>{`troupe serve --app gateway --set 'gateway.providers={"local":{"url":"http://localhost:11434/v1","models":["qwen3"]}}'`}</Code>
-              </Stack>
+              <Notice tone="info">No models are configured. Add a provider and a model under Models.</Notice>
             )}
             {status.settingsError && (
               <Notice tone="warn">This node keeps its previous routes. {status.settingsError}</Notice>
@@ -55,6 +50,7 @@ export default function GatewayPage() {
               tabs={[
                 { id: 'traffic', title: 'Traffic', content: <Traffic {...status} /> },
                 { id: 'usage', title: 'Usage', content: <Usage /> },
+                { id: 'models', title: 'Models', content: <Models /> },
                 { id: 'keys', title: 'Keys', content: <Keys /> },
                 {
                   id: 'playground',

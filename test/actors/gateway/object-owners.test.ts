@@ -1,4 +1,4 @@
-// What a provider keeps of one tenant's request is closed to other tenants, and the operator's files are open to all.
+// What a provider keeps of one tenant's request is closed to other tenants, and so is a file that it has used first.
 import Anthropic from '@anthropic-ai/sdk'
 import OpenAI from 'openai'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
@@ -117,8 +117,9 @@ describe.each([false, true])('stream: %s', (stream) => {
     await expectPrivate(chat({ messages: [{ role: 'assistant', audio }, ...messages] }))
   })
 
-  test("the operator's files and repeated item ids work for both tenants", async () => {
+  test('shared files and repeated item ids work for both tenants', async () => {
     const file_id = 'file-shared'
+    await service.call('gateway objects', { file: file_id, store: 'vs_1', share: true })
     const tools = [{ type: 'file_search', vector_store_ids: ['vs_1'] }]
     await produce(respond({ stream, tools }), {
       parts: [citing('msg_2', { type: 'file_citation', file_id })],
@@ -158,4 +159,37 @@ test('one of two tenants gets a conversation that both use at once', async () =>
 test('refuses too many ids', async () => {
   const input = Array.from({ length: 10_001 }, (_, index) => ({ id: `rs_${index}` }))
   await expect(respond({ input })(owner)).rejects.toThrow('over 10000 ids')
+})
+
+test.each([
+  ['file', (id) => respond({ input: user({ type: 'input_file', file_id: id }) })],
+  ['file', (id) => chat({ messages: user({ type: 'file', file: { file_id: id } }) })],
+  ['file', (id) => message({ messages: user({ type: 'container_upload', file_id: id }) })],
+  ['store', (id) => respond({ tools: [{ type: 'file_search', vector_store_ids: [id] }] })],
+])(
+  'a %s of the account belongs to its first user, until it is reassigned or shared',
+  async (kind, requestOf) => {
+    const id = `made-${calls}`
+    await requestOf(id)(owner)
+    await expectPrivate(requestOf(id))
+    const { objects } = await service.call('gateway objects', { [kind]: id, tenant: 'stranger' })
+    expect(objects).toContainEqual({ name: `${kind} ${id}`, owner: 'stranger', isShared: false, others: '' })
+    await expect(requestOf(id)(owner)).rejects.toMatchObject(missing)
+    await service.call('gateway objects', { [kind]: id, share: true })
+    for (const client of [owner, stranger]) await requestOf(id)(client)
+  },
+)
+
+test('a gateway that had tenants before it recorded owners lets them go on, until an operator enforces', async () => {
+  await service.node.apps.stateOf('gateway').table.change(() => ({ enforcesOwners: false }))
+  const use = respond({ input: user({ type: 'input_file', file_id: 'file-old' }) })
+  for (const client of [owner, stranger]) await use(client)
+  const { objects } = await service.call('gateway objects', { enforce: true })
+  expect(objects).toContainEqual({
+    name: 'file file-old',
+    owner: 'owner',
+    isShared: false,
+    others: 'stranger',
+  })
+  await expectPrivate(use)
 })
