@@ -15,7 +15,8 @@ export const fold = (name: string): string => name.normalize('NFC').toLowerCase(
 /** Parses the inside of `[[target#heading|alias]]`. Tables escape the bar. */
 export function parseWikiLink(inside: string): WikiLink {
   const [destination = '', alias] = inside.split(/\\?\|/)
-  const [target = '', ...headings] = destination.split('#')
+  // No heading is empty, so the sign at the end of `C#` is part of the name.
+  const [target = '', ...headings] = /^[^#]+#$/.test(destination) ? [destination] : destination.split('#')
   return {
     target: target.trim().replace(/\.(md|markdown)$/i, ''),
     heading: headings.join('#') || undefined,
@@ -178,7 +179,7 @@ export function replaceLinks(
   retarget: (target: string, isWiki: boolean) => string | undefined,
 ): string {
   const destinations =
-    /(?<=\[\[)[^[\]\n#|]+?(?=\\?[#|]|\]\])|(?<=\][(:]\s{0,99}<)[^>#\n]+|(?<=\][(:]\s{0,99})(?:[^\s()<#[]|\([^\s()]*\))+/g
+    /(?<=\[\[)[^[\]\n#|]+?(?:#(?=\\?\||\]\]))?(?=\\?[#|]|\]\])|(?<=\][(:]\s{0,99}<)[^>#\n]+|(?<=\][(:]\s{0,99})(?:[^\s()<#[]|\([^\s()]*\))+/g
   return text.replace(destinations, (written: string, offset: number) => {
     const isWiki = text.startsWith('[[', offset - 2)
     const { target = '' } = (isWiki ? parseWikiLink(written) : parseLocalLink(written)) ?? {}

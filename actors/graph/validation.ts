@@ -47,12 +47,16 @@ export function commandCancelled(work: 'query' | 'import'): Fault {
   })
 }
 
-export function nodeUnknown(id: string, version?: number): Fault {
+export function nodeUnknown(id: string, version?: number, renamedTo?: string): Fault {
   return new Fault(
     'graph-node-unknown',
     `There is no node "${id}"${version === undefined ? '' : ` at version ${version}`}`,
     {
-      hint: 'Find its ID with "graph search", or its versions with "graph history".',
+      hint:
+        renamedTo === undefined
+          ? 'Find its ID with "graph search", or its versions with "graph history".'
+          : `It was renamed to "${renamedTo}".`,
+      details: renamedTo === undefined ? undefined : { renamedTo },
     },
   )
 }

@@ -153,7 +153,7 @@ class Naming {
   }
 }
 
-function relativePath(from: string, to: string): string {
+export function relativePath(from: string, to: string): string {
   const folder = posix.relative(`/${posix.dirname(from)}`, `/${posix.dirname(to)}`)
   return posix.join(folder, defaultTitle(to))
 }
@@ -189,7 +189,7 @@ function rewriteCanvas(
   setContent(state, file, text)
 }
 
-function rewriteLinks(state: NodeState, retarget: Retarget): void {
+export function rewriteLinks(state: NodeState, retarget: Retarget): void {
   const rewrite = (_: string, value: unknown): unknown =>
     typeof value === 'string' ? replaceLinks(value, retarget) : value
   state.text = replaceLinks(state.text, retarget)

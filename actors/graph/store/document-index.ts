@@ -64,6 +64,22 @@ export class DocumentIndex {
     return this.#database.value(sql, id, at) ?? current
   }
 
+  /** The IDs that were in use at a version, each with its document. Reads all of them. @internal */
+  holdersAt(at: number): { id: string; name: string }[] {
+    return this.#database.all(
+      `SELECT h.id, name FROM (SELECT id, document, max(version) FROM holders WHERE version <= ? GROUP BY id) h
+       JOIN documents ON key = h.document`,
+      at,
+    )
+  }
+
+  /** The ID of the live node that last had this one. @internal */
+  renamedFrom(id: string): string | undefined {
+    const name = this.namedAt(id)
+    const row = name === undefined ? undefined : this.get(name)
+    return row?.live === 1 && row.id !== id ? row.id : undefined
+  }
+
   /** @internal */
   namesStartingWith(prefix: string): string[] {
     // No character of UTF-8 begins with the byte FF.

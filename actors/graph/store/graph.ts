@@ -10,6 +10,7 @@ import { Attachments } from '../attachments/attachments.ts'
 import { keepLinks } from '../files/keep-links.ts'
 import { yieldTakenNames } from '../files/names.ts'
 import { place } from '../files/node-file.ts'
+import { keepRestoredLinks } from '../files/restored-links.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
 import { nodeUnknown } from '../validation.ts'
 import { conflictsOf, resolveConflict } from './conflicts.ts'
@@ -129,8 +130,8 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** Reads a node, now or at an earlier version. Throws `graph-node-unknown`. */
   get(id: string, at?: number): GraphNode {
     const node = at === undefined ? this.index.get(id) : this.#nodeAt(id, at)
-    if (node === undefined) throw nodeUnknown(id, at)
-    return node
+    if (node !== undefined) return node
+    throw nodeUnknown(id, at, at === undefined ? this.index.documents.renamedFrom(id) : undefined)
   }
 
   /** The most recently changed nodes first. */
@@ -201,10 +202,12 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   restore(id: string, version: number, author?: string): UpdateResult {
     this.get(id, version)
     return this.transact((transaction) => {
-      const state = transaction.document(this.index.documents.namedAt(id, version) ?? id)
+      const name = this.index.documents.namedAt(id, version) ?? id
+      const state = transaction.document(name)
       const earlier = this.index.stateAt(id, version)
       replaceContent(state, state.exists ? place(earlier, state.id, state.file?.file) : earlier)
       yieldTakenNames(this.index, transaction)
+      keepRestoredLinks(this.index, name, state, version)
       keepLinks(this, transaction)
     }, author)
   }
@@ -213,8 +216,13 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   undo(version: number, author?: string): UpdateResult {
     this.#checkVersion(version)
     return this.transact((transaction) => {
-      for (const name of this.index.documents.changedIn(version)) transaction.undo(name, version)
+      const { documents } = this.index
+      const names = documents.changedIn(version)
+      for (const name of names) transaction.undo(name, version)
       yieldTakenNames(this.index, transaction)
+      for (const name of names.filter((each) => documents.get(each)?.live !== 1))
+        if (transaction.document(name).exists)
+          keepRestoredLinks(this.index, name, transaction.document(name), version - 1)
       keepLinks(this, transaction)
     }, author)
   }

@@ -12,6 +12,7 @@ import {
   decideField,
   differences,
   emptyState,
+  getField,
   modifiedField,
   relinkedField,
   replaceContent,
@@ -232,8 +233,9 @@ export class Transaction {
     const name = (base === undefined ? undefined : documents.namedAt(id, base)) ?? this.documentOf(id)
     let state = this.document(name)
     if (!state.exists && base === undefined) {
-      // Another device may still be editing the deleted file.
-      if (state.file !== undefined) state = this.document(this.create(id))
+      // A deleted note stays restorable beside its successor, and another device may still be editing a deleted file.
+      const wasNote = documents.get(name) !== undefined && (getField(state, 'type') ?? 'note') === 'note'
+      if (state.file !== undefined || wasNote) state = this.document(this.create(id))
       replaceContent(state, emptyState(id))
     }
     state.exists = true

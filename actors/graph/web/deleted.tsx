@@ -1,6 +1,6 @@
 // The deleted notes, which can be restored.
 import { useState } from 'react'
-import { Button, Card, Row, Table, call, formatTime } from 'troupe/inspector'
+import { Button, Card, Row, Table, mapResult, call, formatTime } from 'troupe/inspector'
 import { NoteLink, useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 
@@ -9,14 +9,15 @@ const limit = 50
 export function DeletedNotes(): ReactNode {
   const [offset, setOffset] = useState(0)
   const query = useLive<{ id: string; version: number; deletedAtMs: number }[]>('graph deleted', {
-    limit,
+    // One more row shows whether there is a next page.
+    limit: limit + 1,
     offset,
   })
   return (
     <Card title="Deleted notes" flush>
       <Table
         label="Deleted notes"
-        rows={query}
+        rows={mapResult(query, (rows) => rows.slice(0, limit))}
         empty="No deleted notes"
         columns={[
           { title: 'Note', cell: ({ id }) => <NoteLink id={id} /> },
@@ -37,7 +38,7 @@ export function DeletedNotes(): ReactNode {
       />
       <Row>
         {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
-        {query.data?.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+        {(query.data?.length ?? 0) > limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
       </Row>
     </Card>
   )

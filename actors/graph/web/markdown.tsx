@@ -164,7 +164,7 @@ function renderTask(token: Tokens.Generic, { id, version, text, tasks, isEditabl
   const index = tasks.indexOf(token)
   const toggle = (): void =>
     void call('graph put', { id, base: version, text: toggleTask(text, index, parseNote) }).catch(
-      (error: unknown) => toast(`Not saved: ${(error as Error).message}`),
+      (error: unknown) => toast(`Not saved: ${(error as Error).message}`, 'bad'),
     )
   const checked = token['checked'] === true
   return (
@@ -197,10 +197,20 @@ function renderLink(link: WikiLink, label: ReactNode, isEmbedded: boolean, note:
   if (id !== undefined && isEmbedded && isPicture(id)) return <EmbeddedImage id={id} />
   if (id !== undefined && isEmbedded && !note.isEmbedded) return <EmbeddedNote id={id} link={link} />
   return (
-    <NoteLink id={id ?? (target || note.id)} heading={link.heading}>
+    <NoteLink id={id ?? (idOfMissing(note.id, target) || note.id)} heading={link.heading}>
       {id === undefined && target !== '' ? <span className="muted">{label}</span> : label}
     </NoteLink>
   )
+}
+
+/** A target that starts with a dot names a place beside its note. */
+function idOfMissing(from: string, target: string): string {
+  if (!/^\.\.?\//.test(target)) return target
+  const parts = from.split('/').slice(0, -1)
+  for (const part of target.split('/'))
+    if (part === '..') parts.pop()
+    else if (part !== '.') parts.push(part)
+  return parts.join('/')
 }
 
 function EmbeddedNote({ id, link }: { id: string; link: WikiLink }): ReactNode {

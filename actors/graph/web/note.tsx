@@ -49,6 +49,11 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
     setDraft(drafts.open(await call<NoteView>('graph get', { id })))
   }
   const isMissing = (query.error as { code?: string } | undefined)?.code === 'graph-node-unknown'
+  const renamedTo = (query.error as { details?: { renamedTo?: string } } | undefined)?.details?.renamedTo
+  // Once the note is back, a later absence is not this page's deletion.
+  useEffect(() => {
+    if (!isMissing) setDeletion(undefined)
+  }, [isMissing])
   if (draft !== undefined) {
     const close = (): void => {
       setDraft(undefined)
@@ -79,15 +84,21 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
                 Create
               </Button>
             ) : (
-              <Button primary onClick={() => call('graph restore', { id, version: deletion - 1 })}>
+              <Button primary onClick={() => call('graph undo', { version: deletion })}>
                 Undo
               </Button>
             )
           }
         >
-          {deletion === undefined
-            ? 'This note does not exist, or it was deleted.'
-            : 'You have deleted this note. You can also restore it later, from the Deleted tab.'}
+          {renamedTo !== undefined ? (
+            <>
+              This note was renamed to <NoteLink id={renamedTo} />.
+            </>
+          ) : deletion === undefined ? (
+            'This note does not exist, or it was deleted.'
+          ) : (
+            'You have deleted this note. You can also restore it later, from the Deleted tab.'
+          )}
         </Card>
       ) : (
         <Loaded query={query}>

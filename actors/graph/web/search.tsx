@@ -1,6 +1,6 @@
 // Search results, or the most recent notes.
 import { useState } from 'react'
-import { Button, Card, Field, Row, Table, useUrlState } from 'troupe/inspector'
+import { Button, Card, Field, Row, Table, mapResult, useUrlState } from 'troupe/inspector'
 import { ConflictList } from './conflicts.tsx'
 import { NewNote } from './new-note.tsx'
 import { NoteLink, Tags, useLive } from './parts.tsx'
@@ -55,14 +55,15 @@ function Results({ words }: { words: string }): ReactNode {
   const isSearch = words !== '' && tag === undefined
   const query = useLive<Result[]>(isSearch ? 'graph search' : 'graph list', {
     ...(isSearch ? { words, prefix: true, wordForms: true } : { tag }),
-    limit,
+    // One more row shows whether there is a next page.
+    limit: limit + 1,
     offset,
   })
   return (
     <>
       <Table
         label="Notes"
-        rows={query}
+        rows={mapResult(query, (rows) => rows.slice(0, limit))}
         rowKey={({ id }) => id}
         empty={
           words === '' ? 'No notes. Create one, or run: troupe graph folder add FOLDER' : 'No notes match'
@@ -78,7 +79,7 @@ function Results({ words }: { words: string }): ReactNode {
       />
       <Row>
         {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
-        {query.data?.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+        {(query.data?.length ?? 0) > limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
       </Row>
     </>
   )
