@@ -59,8 +59,9 @@ export const entityOperations: readonly Operation[] = [
       name: param.text('its name in IDs'),
       file: param.content('JSON file'),
       shared: param.flag('put it in the shared world; administrators only'),
+      new: param.flag('refuse a name that is taken'),
     },
-    async run({ type, name, file, shared }, { coordinator, world, user, transact }) {
+    async run({ type, name, file, shared, new: isNew }, { coordinator, world, user, transact }) {
       const owner = shared ? '' : user.id
       checkOwner(user, owner, 'The shared world')
       const id = entityId(owner, name)
@@ -68,6 +69,8 @@ export const entityOperations: readonly Operation[] = [
       const spec = await checkedEntity(coordinator.node, type, file.bytes, label)
       return transact(() => {
         checkNotMuted(world, user.id)
+        if (isNew && world.entities.get(id) !== undefined)
+          fail('entity-exists', `${id} already exists`, 'Use another name.')
         const entity = putEntity(world, { id, owner, type, spec, source: 'api' }, label)
         return { id, warnings: danglingReferences(world, entity) }
       })

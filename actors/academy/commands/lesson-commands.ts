@@ -214,12 +214,16 @@ export const lessonOperations: readonly Operation[] = [
     summary: 'Add or replace a lesson, after checking its solution.',
     role: 'teacher',
     route: 'PUT /lessons/:lesson',
-    parameters: { lesson: lessonId, file: param.content('YAML file') },
-    async run({ lesson, file }, { coordinator, world, user, transact }) {
+    parameters: {
+      lesson: lessonId,
+      file: param.content('YAML file'),
+      new: param.flag('refuse an ID that is taken'),
+    },
+    async run({ lesson, file, new: isNew }, { coordinator, world, user, transact }) {
       const name = world.lessons.get(nameKey(lesson))?.id.split('.')[0] ?? lesson
       const label = file.name.includes('.') ? file.name : lesson
       const spec = await checkedLesson(coordinator.node, name, file.bytes, label)
-      const id = await transact(() => putLesson(world, user, spec, lesson))
+      const id = await transact(() => putLesson(world, user, spec, { given: lesson, isNew }))
       return { id }
     },
   }),

@@ -139,16 +139,23 @@ function Learners({ name, code, isPaused, mayBuild }: ClassSummary): ReactNode {
       />
       {managed && <PupilDialog pupil={managed} onClose={() => manage(undefined)} />}
       {learner && (
-        <Card
-          title={t('Code of {name} for {lesson}', {
-            name: learner.name,
-            lesson: learner.lesson === null ? t('no lesson') : titleOf(learner.lesson),
-          })}
-        >
-          <Code>{learner.code}</Code>
-          {learner.error !== null && <Notice tone="warn">{plainError(learner.error)}</Notice>}
-        </Card>
+        <div key={learner.name} ref={reveal}>
+          <Card
+            title={t('Code of {name} for {lesson}', {
+              name: learner.name,
+              lesson: learner.lesson === null ? t('no lesson') : titleOf(learner.lesson),
+            })}
+          >
+            <Code>{learner.code}</Code>
+            {learner.error !== null && <Notice tone="warn">{plainError(learner.error)}</Notice>}
+          </Card>
+        </div>
       )}
     </>
   )
+}
+
+/** The code stands below the table, which in a large class is far below the window. */
+function reveal(card: HTMLElement | null): void {
+  card?.scrollIntoView({ block: 'nearest' })
 }

@@ -14,7 +14,7 @@ import {
   useSession,
   useUrlState,
 } from 'troupe/inspector'
-import { JoinClass, keepInvitation } from './classes/join-class.tsx'
+import { JoinClass, keepInvitation, keptInvitation } from './classes/join-class.tsx'
 import type { ReactNode } from 'react'
 
 async function register({ name, password, code }: Record<string, string>): Promise<void> {
@@ -30,8 +30,10 @@ async function register({ name, password, code }: Record<string, string>): Promi
 
 export default function Join(): ReactNode {
   const { caller, can } = useSession()
-  const [code] = useUrlState('code')
+  const [linked] = useUrlState('code')
   const isGuest = caller.kind === 'anonymous'
+  // The way back from the sign-in page has no code.
+  const code = linked === '' && isGuest ? keptInvitation() : linked
   useEffect(() => {
     if (isGuest) keepInvitation(code)
   }, [isGuest, code])

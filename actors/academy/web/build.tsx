@@ -16,6 +16,7 @@ import {
   useCommand,
   useSession,
 } from 'troupe/inspector'
+import { saveNamed } from './save-new.ts'
 import type { ReactNode } from 'react'
 import type { Entity, EntityType } from '../world/records.ts'
 
@@ -47,23 +48,19 @@ export function Build(): ReactNode {
   const change = (changes: Partial<typeof draft>) => setDraft((last) => ({ ...last, ...changes }))
   const changeType = (type: EntityType) =>
     change({ type, file: draft.file === templates[draft.type] ? templates[type] : draft.file })
-  const [openedId, setOpenedId] = useState('')
+  const [opened, setOpened] = useState<Pick<typeof draft, 'name' | 'shared'>>()
   const save = async () => {
-    const owner = draft.shared ? '' : caller.id
-    const taken = (await call<Listed[]>('academy entity list')).find(
-      (row) => row.owner === owner && row.id.replace(/^.*\//, '') === draft.name,
-    )
-    if (taken !== undefined && taken.id !== openedId)
-      throw new Error(t('{id} already exists. Use another name, or open it to change it.', { id: taken.id }))
-    setOpenedId((await call<{ id: string }>('academy entity put', draft)).id)
+    const isOpened = opened?.name === draft.name && opened.shared === draft.shared
+    await saveNamed('academy entity put', draft, draft.name, isOpened)
+    setOpened(draft)
   }
   const edit = async ({ id, type, owner }: Listed) => {
-    setOpenedId(id)
+    const place = { name: id.replace(/^.*\//, ''), shared: owner === '' }
+    setOpened(place)
     setDraft({
+      ...place,
       type,
-      name: id.replace(/^.*\//, ''),
       file: pretty(await call('academy entity show', { id })),
-      shared: owner === '',
     })
   }
   const actions = (row: Listed) => (

@@ -46,7 +46,12 @@ export function lessonsOf(world: World, { id, isAdmin }: Principal): Lesson[] {
 }
 
 /** A name that another teacher's own lesson has becomes `NAME.AUTHOR`. Returns the ID. */
-export function putLesson(world: World, user: Principal, spec: Lesson, given: string): string {
+export function putLesson(
+  world: World,
+  user: Principal,
+  spec: Lesson,
+  { given, isNew }: { given: string; isNew: boolean },
+): string {
   const namesake = world.lessons.get(spec.id)
   const qualified = `${spec.id}.${nameKey(user.id)}`
   const isTaken = namesake?.audience === 'owner' && namesake.owner !== user.id && !user.isAdmin
@@ -54,6 +59,8 @@ export function putLesson(world: World, user: Principal, spec: Lesson, given: st
     world.lessons.get(qualified)?.id ??
     (isTaken ? qualified : (world.lessons.get(nameKey(given))?.id ?? spec.id))
   const known = world.lessons.get(id)
+  if (isNew && (known !== undefined || isBuiltIn(id)))
+    fail('entity-exists', `${id} already exists`, 'Use another name.')
   checkOwner(user, known?.owner ?? (isBuiltIn(id) ? '' : user.id), `The lesson ${id}`)
   world.checkSpace()
   const { owner, audience } =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { startAcademy } from './support.ts'
+import { lessonFile, startAcademy } from './support.ts'
 
 test('a teacher allows and withdraws building for their own class, which gets no other right', async () => {
   await using school = await startAcademy()
@@ -24,4 +24,20 @@ test('a teacher allows and withdraws building for their own class, which gets no
   expect(await pupil.call('academy entity list')).toContainEqual(
     expect.objectContaining({ id: 'pupil/garden' }),
   )
+})
+
+test.each(['Замок', 'замок', 'ЗАМОК'])('a new entity or lesson named %s replaces no other', async (name) => {
+  await using school = await startAcademy()
+  const admin = school.as('head', 'admin')
+  const entity = (given) => ({
+    type: 'location',
+    name: given,
+    file: '{ "name": "A", "description": "B" }',
+    new: true,
+  })
+  await admin.call('academy entity put', entity('Замок'))
+  const taken = { code: 'entity-exists' }
+  await expect(admin.call('academy entity put', entity(name))).rejects.toMatchObject(taken)
+  const lesson = { lesson: 'Print', file: lessonFile, new: true }
+  await expect(admin.call('academy lesson put', lesson)).rejects.toMatchObject({ code: 'entity-exists' })
 })

@@ -24,16 +24,22 @@ export function keepInvitation(code: string): void {
   sessionStorage.setItem(invitationKey, JSON.stringify({ code, untilMs: Date.now() + invitationMs }))
 }
 
+/** Empty if there is none, or if it has expired. */
+export function keptInvitation(): string {
+  const { code = '', untilMs = 0 } = JSON.parse(sessionStorage.getItem(invitationKey) ?? '{}') as {
+    code?: string
+    untilMs?: number
+  }
+  return Date.now() > untilMs ? '' : code
+}
+
 /** Joins the class whose link the pupil opened before signing in. A link alone never enrols a user who is signed in. */
 export function useInvitation(): void {
   const isStaff = useSession().can('teacher')
   useEffect(() => {
-    const { code = '', untilMs = 0 } = JSON.parse(sessionStorage.getItem(invitationKey) ?? '{}') as {
-      code?: string
-      untilMs?: number
-    }
+    const code = keptInvitation()
     sessionStorage.removeItem(invitationKey)
-    if (code === '' || isStaff || Date.now() > untilMs) return
+    if (code === '' || isStaff) return
     join({ code }).then(
       (joined) => toast(t('You are in the class {name}', { name: joined.class })),
       (error: unknown) =>

@@ -15,6 +15,7 @@ import {
   useCommand,
   useSession,
 } from 'troupe/inspector'
+import { saveNamed } from '../save-new.ts'
 import type { ReactNode } from 'react'
 import type { LessonRow } from '../../commands/lesson-commands.ts'
 
@@ -62,9 +63,7 @@ export function LessonEditor(): ReactNode {
     setOpenedId(lesson)
   }
   const save = async () => {
-    if (id !== openedId && (await call<LessonRow[]>('academy lessons')).some((row) => row.id === id))
-      throw new Error(t('{id} already exists. Use another name, or open it to change it.', { id }))
-    await call('academy lesson put', { lesson: id, file })
+    await saveNamed('academy lesson put', { lesson: id, file }, id, id === openedId)
     setOpenedId(id)
     setSaved(file)
   }
