@@ -13,7 +13,7 @@ const sources = [
   'node/{inspector,client}/**/*.*',
   'actors/**/*.{ts,tsx,css,svg,json}',
   'runtime/{base,faults,contracts,protocol,definitions}/**/*.ts',
-  'node/commands/**/*.ts',
+  'node/{commands,platform/json}/**/*.ts',
   'package-lock.json',
 ]
 

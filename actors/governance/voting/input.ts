@@ -28,10 +28,7 @@ export function plainNames(max: number): Schema<string[]> {
 /** @throws {Fault} `NOUN-invalid` */
 export function read<T>(noun: string, schema: Schema<T>, value: unknown): T {
   return parse(schema, value, (path, problem) => {
-    throw invalid(
-      noun,
-      `${path.length === 0 ? 'it' : `"${shorten(pathText('', path).slice(1))}"`} ${problem}`,
-    )
+    throw invalid(noun, `${path.length === 0 ? 'it' : `"${shorten(pathText('', path))}"`} ${problem}`)
   })
 }
 

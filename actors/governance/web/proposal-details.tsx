@@ -27,6 +27,7 @@ import {
 } from 'troupe/inspector'
 import { voterNameIn } from '../voting/names.ts'
 import { consequenceOf, incidentOf } from './consequence.ts'
+import { RepairOutcome } from './repair-outcome.tsx'
 import type { ReactElement } from 'react'
 import type { NodeVerification } from '../commands/proposals.ts'
 import type { VoterInfo } from '../governance.ts'
@@ -108,6 +109,8 @@ function BallotCard({ proposal }: { proposal: Proposal }): ReactElement {
         <Stack>
           {execution?.status === 'failed' ? (
             <Notice tone="warn">The proposal was accepted, but it was not carried out.</Notice>
+          ) : status === 'passed' && incident !== undefined ? (
+            <RepairOutcome proposal={proposal.id} incident={incident} />
           ) : (
             status !== 'open' && <Notice tone={statusTones[status]}>{outcomes[status]}</Notice>
           )}

@@ -1,5 +1,6 @@
 // Forms and labelled fields.
 import { useId, useState } from 'react'
+import { refuseRounding } from '../data/io.ts'
 import { ErrorNotice } from './states.tsx'
 import { useAction } from './action.ts'
 import { markSubmitted } from './typed-text.ts'
@@ -65,8 +66,9 @@ function reveal(notice: HTMLElement | null): void {
 function valueOf(field: HTMLInputElement): unknown {
   if (field.type === 'checkbox') return field.checked
   if (field.type === 'file') return field.files?.[0]
-  if (field.type === 'number') return field.value === '' ? undefined : field.valueAsNumber
-  return field.value
+  if (field.type !== 'number') return field.value
+  refuseRounding(field.value)
+  return field.value === '' ? undefined : field.valueAsNumber
 }
 
 interface FieldProps extends Omit<InputHTMLAttributes<HTMLElement>, 'onChange'> {

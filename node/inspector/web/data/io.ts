@@ -1,8 +1,16 @@
 // Reads typed JSON, and reads and saves files.
 import json5 from 'json5'
+import { roundingIn } from '../../../platform/json/exact-numbers.ts'
+
+/** As in the console, a number that JavaScript would change is an error. */
+export function refuseRounding(text: string): void {
+  const problem = roundingIn(text)
+  if (problem !== undefined) throw new Error(`Cannot use this value: ${problem}`)
+}
 
 /** Parses JSON5. Blank text is undefined. */
 export function parseJson(text: string): unknown {
+  refuseRounding(text)
   try {
     return text.trim() === '' ? undefined : json5.parse(text)
   } catch (error) {

@@ -37,13 +37,18 @@ export function History({ actor }: { actor: string }): ReactNode {
   return (
     <Loaded query={query}>
       {([head]) =>
-        head?.path === actor ? <Records {...head} /> : <Empty title="This actor has no records" />
+        head?.path === actor ? (
+          <Records head={head} onChanged={query.refresh} />
+        ) : (
+          <Empty title="This actor has no records" />
+        )
       }
     </Loaded>
   )
 }
 
-function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNode {
+function Records({ head, onChanged }: { head: JournalActor; onChanged: () => void }): ReactNode {
+  const { path: actor, firstSeq, seq: lastSeq } = head
   const [wanted, select] = useUrlState('at')
   const at = Math.max(firstSeq, Math.min(lastSeq, Math.trunc(Number(wanted)) || lastSeq))
   // Pages are counted from a fixed record while one is selected, so that new writes do not shift them.
@@ -131,7 +136,16 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
           />
           <Card title={`State after record ${step?.seq ?? at}`}>
             {step ? <JsonView value={step.state} /> : <Empty title="This record does not change the state" />}
-            {step !== undefined && step.seq < lastSeq && <RevertButton actor={actor} seq={step.seq} />}
+            {step !== undefined && step.seq < lastSeq && (
+              <RevertButton
+                actor={actor}
+                seq={step.seq}
+                onReverted={() => {
+                  select('')
+                  onChanged()
+                }}
+              />
+            )}
             {step?.payload !== undefined && (
               <>
                 <h3>Event “{step.event}”</h3>
@@ -145,13 +159,22 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
   )
 }
 
-function RevertButton({ actor, seq }: { actor: string; seq: number }): ReactNode {
+function RevertButton({
+  actor,
+  seq,
+  onReverted,
+}: {
+  actor: string
+  seq: number
+  onReverted: () => void
+}): ReactNode {
   const { data } = useCommand<{ readonly revertible: readonly string[] }>('inspector indexes')
   const [type = '', ...key] = actor.split('/')
   if (key.length !== 1 || data?.revertible.includes(type) !== true) return undefined
   const revert = async (): Promise<void> => {
     const { changed } = await call<{ changed: number }>('revert', { actor, at: String(seq) })
     toast(changed === 0 ? 'It already has this state' : `It has the state of record ${seq} again`)
+    onReverted()
   }
   return (
     <div className="row">

@@ -25,7 +25,10 @@ import type { ReactNode } from 'react'
 
 async function replay(input: object): Promise<void> {
   const { replayed, failed = 0 } = await call<DeadLetterList>('dead', input)
-  toast(`Replayed ${plural(replayed.length, 'message')}${failed === 0 ? '' : `; ${failed} failed again`}`)
+  toast(
+    `Replayed ${plural(replayed.length, 'message')}${failed === 0 ? '' : `; ${failed} failed again`}`,
+    failed === 0 ? 'good' : 'bad',
+  )
 }
 
 export default function DeadLetters(): ReactNode {

@@ -24,6 +24,8 @@ export interface ChartProps {
   readonly format?: (value: number) => string
   /** Labels the time axis. Default: the time of day. */
   readonly formatX?: (atMs: number) => string
+  /** Names the time of the legend's values. */
+  readonly legendTime?: (atMs: number) => string
   readonly height?: number
 }
 
@@ -41,6 +43,7 @@ export default function Chart({
   markers,
   format = formatNumber,
   formatX = formatTime,
+  legendTime,
   height = 170,
 }: ChartProps): ReactNode {
   const element = useRef<HTMLDivElement>(null)
@@ -76,7 +79,7 @@ export default function Chart({
         },
         {
           ...axis,
-          size: 64,
+          size: (_, labels) => axisWidthOf(labels),
           ...(format === formatBytes ? { incrs: powersOfTwo } : {}),
           grid: { stroke: themeValue('border'), width: 1 },
           values: (_, ticks) => ticks.map((tick) => format(tick)),
@@ -116,7 +119,9 @@ export default function Chart({
           return (
             <span key={name}>
               <i style={{ background: colorOf(index) }} />
-              {name} <b>{typeof value === 'number' ? format(value) : '–'}</b>
+              {name}
+              {legendTime && ` on ${legendTime(times.at(hovered ?? -1) ?? 0)}:`}{' '}
+              <b>{typeof value === 'number' ? format(value) : '–'}</b>
             </span>
           )
         })}
@@ -134,6 +139,11 @@ export default function Chart({
       )}
     </div>
   )
+}
+
+/** Wide enough for the longest label, at about 7 pixels for each character. uPlot first asks without labels. */
+function axisWidthOf(labels: readonly string[] | null): number {
+  return Math.max(64, ...(labels ?? []).map((label) => 7 * label.length + 16))
 }
 
 function drawMarkers(plot: Plot, markers: readonly Marker[]): void {

@@ -43,9 +43,11 @@ export function addSessionRoutes(http: FastifyInstance, context: HttpContext): v
       setCookie(reply, session)
       access.audit({ action: 'login', caller: 'admin' })
     } else if (request.caller.kind === 'anonymous') {
-      throw new Fault('auth-invalid', 'Cannot log in: the link has been used or has expired', {
+      const fault = new Fault('auth-invalid', 'Cannot log in: the link has been used or has expired', {
         hint: 'Get a new one with "troupe service login --data DIR".',
       })
+      if (request.headers.accept?.includes('text/html') !== true) throw fault
+      return reply.code(401).type('text/plain; charset=utf-8').send(`${fault.message}.\n${fault.hint}\n`)
     }
     return reply.redirect(node.apps.specs.some(({ web }) => web !== undefined) ? '/inspector/' : '/')
   })

@@ -1,7 +1,7 @@
 // The form in which an operator says what has become of a step.
 import { useState } from 'react'
-import { call, Card, Facts, Field, Form, parseJson, toast } from '../../index.ts'
-import { outcomeText } from '../../../../commands/built-in/workflows/outcome-text.ts'
+import { call, Card, Facts, Field, Form, parseJson } from '../../index.ts'
+import { toastOutcome } from './run-parts.tsx'
 import type { Acted, Decision } from '../../../../commands/built-in/workflows/actions.ts'
 import type { ReactNode } from 'react'
 
@@ -80,7 +80,7 @@ export function RunDecision({
       accept: { accept: true },
     }
     const input = inputs[answer]
-    toast(outcomeText(await call<Acted>(command, { run, ...input })))
+    toastOutcome(await call<Acted>(command, { run, ...input }))
   }
   return (
     <Card title={questions[kind]}>
@@ -114,7 +114,7 @@ export function RunDecision({
 export function EndStep({ run, steps }: { run: string; steps: readonly string[] }): ReactNode {
   const [step, setStep] = useState('')
   const end = async (): Promise<void> =>
-    toast(outcomeText(await call<Acted>('workflow resume', { run, endStep: step })))
+    toastOutcome(await call<Acted>('workflow resume', { run, endStep: step }))
   return (
     <Card title="End a step that hangs">
       <p className="muted">

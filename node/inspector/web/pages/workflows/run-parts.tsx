@@ -1,5 +1,5 @@
 // What the pages of workflow runs share.
-import { Badge, Button, call, toast } from '../../index.ts'
+import { Badge, Button, call, navigate, toast } from '../../index.ts'
 import { plural } from '../../data/format.ts'
 import { outcomeText } from '../../../../commands/built-in/workflows/outcome-text.ts'
 import type { Acted } from '../../../../commands/built-in/workflows/actions.ts'
@@ -53,6 +53,10 @@ const actions = [
   },
 ]
 
+export function toastOutcome(acted: Acted): void {
+  toast(outcomeText(acted), acted.fault === undefined ? 'good' : 'bad')
+}
+
 /** @param props.count the number of runs, if the selection is a filter */
 export function RunActions({
   status,
@@ -67,7 +71,8 @@ export function RunActions({
 }): ReactNode {
   const act = async (name: string): Promise<void> => {
     const acted = await call<Acted>(`workflow ${name}`, { ...selection, atMost: count })
-    toast(outcomeText(acted))
+    toastOutcome(acted)
+    if (name === 'delete' && 'run' in selection) navigate('runs')
   }
   return actions
     .filter(({ name, statuses }) => statuses.includes(status) && !hidden.includes(name))
