@@ -85,7 +85,7 @@ function signatureOf(file: SourceFile, node: Syntax): string {
 }
 
 /** A docstring on one line, without its example. */
-export function summaryOf(docstring: string): string {
+function summaryOf(docstring: string): string {
   return prose(docstring.split('@example')[0] ?? '').replaceAll(/\s+/g, ' ')
 }
 

@@ -34,14 +34,18 @@ export interface AllCommands {
 export async function allCommands(files: readonly SourceFile[]): Promise<AllCommands> {
   // Only declarations are read, so these two get no dependencies.
   const [local, service] = [localCommands(undefined as never), serviceApp(undefined as never)]
-  const families = await exportsOf(familyNames().map((name) => familyModule(name) ?? ''))
-  const apps = [service, ...families.filter((value) => value instanceof App)]
+  const apps = [service, ...(await bundledApps())]
   return {
     programs: [program, serve, dev, attach, upSignature],
     local,
     offline: [init, check, doctor, ...(await cliCommands()), ...(await offlineGroupCommands(files))],
     byApp: new Map(apps.map(({ spec }) => [spec.name, spec.commands ?? []])),
   }
+}
+
+export async function bundledApps(): Promise<App[]> {
+  const families = await exportsOf(familyNames().map((name) => familyModule(name) ?? ''))
+  return families.filter((value) => value instanceof App)
 }
 
 /** Lines such as `command ls --limit`, `command ask 2:message` and `route GET /api/v1/actors/ls`. */

@@ -10,15 +10,21 @@ export interface Section {
 
 const order: readonly (readonly [title: string, folder: string, pages: string])[] = [
   [
-    'Your first production app',
+    'Actors and clusters',
     '',
-    'getting-started build/building build/entities build/workflows build/live build/access build/queries build/sql build/releases operations/checklist operations/service operations/backup',
+    'actors/actors actors/supervision actors/threads operations/cluster actors/placement actors/migration operations/console operations/inspector operations/scenarios operations/chaos',
   ],
   [
-    'Build',
+    'An app with entities',
     '',
-    'build/timers build/transactions build/reads build/rooms build/errors build/simulation build/testing comparison',
+    'getting-started build/building build/entities build/timers build/transactions build/workflows build/errors build/live build/access build/queries build/sql build/releases operations/checklist operations/service operations/backup',
   ],
+  [
+    'More about actors',
+    'actors/',
+    'handlers durability reliable slow-work patterns projections sandbox testing',
+  ],
+  ['More about apps', '', 'build/reads build/rooms build/importing build/simulation build/testing comparison'],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
     'Recipes',
@@ -28,17 +34,12 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate',
     'operations/',
-    'sizing hosts deployment staging revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
+    'sizing hosts deployment staging revert logging monitoring overload availability entities workflows journal erasure security keys platforms',
   ],
   [
     'Operate a cluster',
     'operations/',
-    '../getting-started-cluster cluster postgres replication upgrade upgrade-troupe recovery chaos scenarios',
-  ],
-  [
-    'Advanced actors',
-    'actors/',
-    'actors handlers supervision durability reliable slow-work patterns projections threads placement migration sandbox testing',
+    '../getting-started-cluster postgres replication upgrade upgrade-troupe recovery',
   ],
   ['Self-healing', 'apps/healing/', 'healing governance ledger'],
   ['Pipelines', 'apps/pipelines/', 'pipelines reports connectors entity-pipelines replicate pii'],
@@ -48,7 +49,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    '../glossary api/README commands console configuration entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    '../glossary api/README commands console configuration settings entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',
@@ -75,18 +76,22 @@ export function sections(): Section[] {
 }
 
 export function pageIndex(): string {
-  const [first, ...others] = sections() as [Section, ...Section[]]
+  const [actors, app, ...others] = sections() as [Section, Section, ...Section[]]
   const lookUpStart = others.findIndex(({ title }) => title === 'Reference')
   return [
-    `## ${first.title}`,
-    'Read these twelve pages in order. They are enough to build an app with logins and reports, deploy it on one server, and back it up.',
-    first.pages.map((page, index) => `${index + 1}. ${linkTo(page)}`).join('\n'),
+    'Choose one of two paths, and read its pages in order.',
+    pathOf(actors, 'Supervise actors, spread them over threads and hosts, watch them, and test them with faults.'),
+    pathOf(app, 'Build an app with logins and reports, deploy it on one server, and back it up.'),
     '## For later',
     'Read one of these when your app needs it.',
     ...others.slice(0, lookUpStart).map(listOf),
     '## For look-up',
     ...others.slice(lookUpStart).map(listOf),
   ].join('\n\n')
+}
+
+function pathOf({ title, pages }: Section, purpose: string): string {
+  return `## ${title}\n\n${purpose}\n\n${pages.map((page, index) => `${index + 1}. ${linkTo(page)}`).join('\n')}`
 }
 
 function listOf({ title, pages }: Section): string {

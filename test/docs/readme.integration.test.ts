@@ -1,4 +1,4 @@
-// Creates a project as the README says, and uses its live page in two tabs of Chromium.
+// Follows the README: types its session at the console, and uses its live page in two tabs of Chromium.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
@@ -11,8 +11,39 @@ import { hasChromium, launchChromium } from '../support/browser.ts'
 import { freePort } from '../support/programs.ts'
 import { blocksOf } from './page.ts'
 import { userEnvironment } from './program.ts'
+import { linesOf, missingLine } from './transcript.ts'
 
-test.skipIf(!hasChromium)('the first example compiles, and is live in every tab', async () => {
+test('the session at the console kills an actor, moves it, and outlasts its node', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-readme-'))
+  const text = readText('README.md')
+  const blocks = blocksOf('README.md', text)
+  const module = blocks.find(({ note }) => note === 'tutorial shop.ts')
+  writeFileSync(join(folder.path, 'shop.ts'), module.lines.join('\n'))
+  const session = blocks.find(({ lines }) => lines[0].startsWith('> ')).lines
+  const args = /`troupe (--load .*?)`/.exec(text)[1].split(' ')
+
+  const shell = spawn('troupe', args, { cwd: folder.path, env: userEnvironment() })
+  const closed = once(shell, 'close')
+  let output = ''
+  for (const stream of [shell.stdout, shell.stderr]) stream.on('data', (chunk) => (output += chunk))
+  try {
+    for (const line of session.filter((one) => one.startsWith('> '))) {
+      shell.stdin.write(`${line.slice(2)}\n`)
+      if (!line.startsWith('> local kill')) continue
+      // The README says to wait for the takeover.
+      await expect.poll(() => output, { timeout: 150_000 }).toContain('is killed')
+      const homes = () => (shell.stdin.write('homes\n'), output.split('is killed')[1])
+      await expect.poll(homes, { interval: 1_000, timeout: 60_000 }).toMatch(/^shop +n[13] +\d/m)
+    }
+  } finally {
+    shell.stdin.end()
+    await closed
+  }
+  const expected = session.filter((line) => !line.startsWith('> '))
+  expect(missingLine(expected, linesOf(output)), output).toBeUndefined()
+}, 240_000)
+
+test.skipIf(!hasChromium)('the app with an entity compiles, and is live in every tab', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-readme-'))
   const project = join(folder.path, 'shop')
   const env = { ...userEnvironment(), npm_config_prefer_offline: 'true', npm_config_audit: 'false' }

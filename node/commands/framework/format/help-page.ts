@@ -48,7 +48,7 @@ export function parameterLines(signature: AnySignature, style: Style): string[] 
     ...named.filter(([, { place }]) => place !== 'option'),
     ...named.filter(([, { place }]) => place === 'option'),
   ]
-  const lines = sorted.map(([name, parameter]) => [leftOf(name, parameter), describe(parameter)] as const)
+  const lines = sorted.map(([name, parameter]) => [leftOf(name, parameter), describeParameter(parameter)] as const)
   const width = Math.max(0, ...lines.map(([left]) => left.length))
   return lines.flatMap(([left, summary]) => {
     const texts = wrap(summary, Math.max(24, columnsMax - width - 4))
@@ -90,11 +90,11 @@ function referenceOf(signature: AnySignature): string[] {
 
 function parameterText(name: string, parameter: AnyParameter): string {
   const shown = parameter.place === 'option' ? optionOf(name, parameter) : name.toUpperCase()
-  return `\`${shown}\`: ${describe(parameter)}`
+  return `\`${shown}\`: ${describeParameter(parameter)}`
 }
 
 /** The summary with the range and the default. */
-function describe(parameter: AnyParameter): string {
+export function describeParameter(parameter: AnyParameter): string {
   const notes = [rangeText(parameter), defaultText(parameter)].filter((note) => note !== '')
   return notes.length === 0 ? summaryOf(parameter) : `${summaryOf(parameter)} (${notes.join('; ')})`
 }
