@@ -24,7 +24,11 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
     'actors/',
     'handlers durability reliable slow-work patterns projections sandbox testing',
   ],
-  ['More about apps', '', 'build/reads build/rooms build/importing build/simulation build/testing comparison'],
+  [
+    'More about apps',
+    '',
+    'build/reads build/rooms build/importing build/simulation build/testing comparison',
+  ],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
     'Recipes',
@@ -80,7 +84,10 @@ export function pageIndex(): string {
   const lookUpStart = others.findIndex(({ title }) => title === 'Reference')
   return [
     'Choose one of two paths, and read its pages in order.',
-    pathOf(actors, 'Supervise actors, spread them over threads and hosts, watch them, and test them with faults.'),
+    pathOf(
+      actors,
+      'Supervise actors, spread them over threads and hosts, watch them, and test them with faults.',
+    ),
     pathOf(app, 'Build an app with logins and reports, deploy it on one server, and back it up.'),
     '## For later',
     'Read one of these when your app needs it.',

@@ -8,7 +8,10 @@ export const config = {
     'player',
   ),
   laptops: param.option(
-    param.choice("whether local nodes may message other apps' actors; default: confined", ['confined', 'open']),
+    param.choice("whether local nodes may message other apps' actors; default: confined", [
+      'confined',
+      'open',
+    ]),
   ),
   entities: param.option(param.text('folder of entity files; default DATA/apps/academy/entities')),
   credits: param.optionOr(param.count('credits of a new user', { min: 0, max: 100_000 }), 100),

@@ -22,7 +22,10 @@ export const config = {
   explore: param.flag('send masked values of the sources to the provider, unless a request says otherwise'),
   rounds: param.optionOr(param.count('drafts per request', { min: 1, max: 10 }), 3),
   spendUsd: param.optionOr(param.number('dollars per request', { min: 0, max: 100 }), 2),
-  outputTokens: param.optionOr(param.count('output tokens per model call, with its reasoning', { min: 16, max: 200_000 }), 4_096),
+  outputTokens: param.optionOr(
+    param.count('output tokens per model call, with its reasoning', { min: 16, max: 200_000 }),
+    4_096,
+  ),
   adversarialCases: param.optionOr(param.count('generated inputs per draft', { min: 1, max: 50 }), 50),
   embedder: param.option(
     param.json<EmbedderConfig>('finds approved pipelines by meaning; default: by words'),

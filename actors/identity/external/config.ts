@@ -14,7 +14,9 @@ export const externalConfig = {
     'groups',
   ),
   oidcIdClaim: param.optionOr(param.text('the claim that identifies a user for good'), 'sub'),
-  oidcClaims: param.repeated(param.text('claims to keep for apps and policies, up to 8,192 characters in all')),
+  oidcClaims: param.repeated(
+    param.text('claims to keep for apps and policies, up to 8,192 characters in all'),
+  ),
   oidcScope: param.option(
     param.text('the requested scopes; default: openid, and profile, email and groups if offered'),
   ),

@@ -48,7 +48,9 @@ export function parameterLines(signature: AnySignature, style: Style): string[] 
     ...named.filter(([, { place }]) => place !== 'option'),
     ...named.filter(([, { place }]) => place === 'option'),
   ]
-  const lines = sorted.map(([name, parameter]) => [leftOf(name, parameter), describeParameter(parameter)] as const)
+  const lines = sorted.map(
+    ([name, parameter]) => [leftOf(name, parameter), describeParameter(parameter)] as const,
+  )
   const width = Math.max(0, ...lines.map(([left]) => left.length))
   return lines.flatMap(([left, summary]) => {
     const texts = wrap(summary, Math.max(24, columnsMax - width - 4))
