@@ -1,6 +1,6 @@
 // The answers to a reader's question, which its fault carries.
 
-export interface Answer {
+export type Answer = {
   readonly label: string
   /** What to add to the source. */
   readonly options: Readonly<Record<string, string | number | Readonly<Record<string, string>>>>

@@ -152,7 +152,7 @@ export async function judgeJoins(
   if (onMissing === undefined) return undefined
   const of = digestOf(subject)
   const before = checkpoint?.baseline?.of === of ? checkpoint.baseline.joins : undefined
-  const joins = []
+  const joins: NonNullable<Baseline['joins']>[number][] = []
   for await (const check of checkJoins(workspace, sql)) {
     const last = before?.[joins.length]
     const multiplies = check?.multiplies !== undefined
