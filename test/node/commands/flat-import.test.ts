@@ -103,6 +103,7 @@ test.each([
   ['id,credit\na,9007199254740993\n', /more digits/],
   ['id,credit\na,1,5\n', /line 2.*without a column/],
   ['id,credit\na,1\nb,2\nTotal,3\n', /line 4.*total/],
+  ['id,credit\na,1\n```\n', /line 3.*note/],
   ['id,since\na,46023\n', /no date/],
   ['id,note\na,17\n', /"columns"/],
   ['id,tags\na,x y\n', /no list/],

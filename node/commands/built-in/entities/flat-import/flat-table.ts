@@ -88,7 +88,7 @@ function readCsv(text: string, key: string): FlatTable {
   const problemOf = (row: CsvRow): string | undefined => {
     if (row.cells.some((cell, at) => isFilled(cell) && !isFilled(header[at])))
       return `has a value without a column; quote a value that contains "${delimiter}"`
-    if (isNoteRow(row.cells, width)) return 'seems to be a note, and no record'
+    if (isNoteRow(row.cells, width) || (width > 1 && row.cells.length === 1)) return 'seems to be a note, and no record'
     const label = row === rows.at(-1) ? totalLabel(row.cells) : undefined
     return label === undefined
       ? problems.get(row)
@@ -130,7 +130,7 @@ function findHeader(text: string, key: string): { delimiter: string; header: str
   if (widest !== undefined) return widest
   throw fileRefused(
     `it has no header with the column "${key}"`,
-    'Name the column of the keys with --key. Separate the columns by commas, semicolons, tabs or bars.',
+    'Name the column of the keys with --key. Separate the columns by commas, semicolons, tabs or bars. JSON must begin on the first line.',
   )
 }
 
