@@ -19,3 +19,8 @@ export function keysOf({ keys }: Records, purpose: KeyRecord['purpose']): KeyRec
 export function currentKey(records: Records, purpose: KeyRecord['purpose']): KeyRecord | undefined {
   return keysOf(records, purpose).at(-1)
 }
+
+/** The id of an account, which must never repeat. */
+export function newOpaqueId(): string {
+  return `u-${randomBytes(12).toString('hex')}`
+}

@@ -1,5 +1,4 @@
 // Decides which names and ids a local account may get.
-import { randomBytes } from 'node:crypto'
 import { Fault } from 'troupe'
 import { accountOf } from './accounts.ts'
 import { loginNameOf, oidcPrefix, quote, userKey } from './records.ts'
@@ -11,10 +10,6 @@ export type IdKind = 'opaque' | 'names'
 /** The IDs of built-in callers. */
 const reservedNames = ['admin', 'system', 'anonymous']
 const opaqueId = /^u-[\da-f]{24}$/
-
-export function newOpaqueId(): string {
-  return `u-${randomBytes(12).toString('hex')}`
-}
 
 /** @returns the name as it is stored @throws {Fault} `name-invalid` */
 export function checkUserName(given: string, { mayBeId = false } = {}): string {

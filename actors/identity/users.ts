@@ -1,6 +1,7 @@
 // User accounts: creation, login, roles and bans. The commands that call these methods do the authorization.
 import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { accountChanges, accountOf, findUser, impliedAccounts, namesOf, tokensOf } from './accounts.ts'
+import { newOpaqueId } from './keyring.ts'
 import { LoginThrottle, perMinute, sourceOf, takeAttempt } from './login-throttle.ts'
 import { hashPassword, verifyPassword } from './passwords.ts'
 import { bannedFault, isBanned, loginNameOf, oidcPrefix, quote, userKey } from './records.ts'
@@ -8,14 +9,7 @@ import { checkRoles } from './roles.ts'
 import { SecondFactors, hasSecondFactor } from './second-factors.ts'
 import { serviceGeneration, servicePrefix } from './service-tokens.ts'
 import { revocations } from './tokens.ts'
-import {
-  checkPolicies,
-  checkUserName,
-  loadNameCheck,
-  nameTaken,
-  newOpaqueId,
-  policiesById,
-} from './user-names.ts'
+import { checkPolicies, checkUserName, loadNameCheck, nameTaken, policiesById } from './user-names.ts'
 import type { AppContext, Caller, RateLimiter } from 'troupe'
 import type { Change, UserRecord } from './records.ts'
 import type { Replica } from './store/replica.ts'

@@ -88,7 +88,8 @@ function readCsv(text: string, key: string): FlatTable {
   const problemOf = (row: CsvRow): string | undefined => {
     if (row.cells.some((cell, at) => isFilled(cell) && !isFilled(header[at])))
       return `has a value without a column; quote a value that contains "${delimiter}"`
-    if (isNoteRow(row.cells, width) || (width > 1 && row.cells.length === 1)) return 'seems to be a note, and no record'
+    if (isNoteRow(row.cells, width) || (width > 1 && row.cells.length === 1))
+      return 'seems to be a note, and no record'
     const label = row === rows.at(-1) ? totalLabel(row.cells) : undefined
     return label === undefined
       ? problems.get(row)
