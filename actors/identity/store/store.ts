@@ -62,14 +62,8 @@ export const store = defineActor('identity-store', {
   state: (): State => ({ keyId: '', version: 0, bytes: 0, records: new Map(), recent: [] }),
   events: {
     idsChosen: (state, ids: IdKind) => void (state.ids = ids),
-    created: ({ version, ids }, keyId: string): State => ({
-      ...(ids && { ids }),
-      keyId,
-      version: version + 1,
-      bytes: 0,
-      records: new Map(),
-      recent: [],
-    }),
+    created: (state, keyId: string): State => emptied(state, { keyId, ids: state.ids }),
+    createdWithIds: emptied,
     written(state, { mac, changes }: { mac: string; changes: readonly StoredChange[] }) {
       applyChanges(
         state,
@@ -100,12 +94,16 @@ export const store = defineActor('identity-store', {
     const { keyId } = self.state
     const isFresh = keyId === '' && settings.isFreeOfNames === true
     const ids = settings.config.ids ?? self.state.ids ?? (isFresh ? 'opaque' : undefined)
-    if (ids !== undefined && ids !== self.state.ids && self.node.formatLevel >= formatLevels.userIds)
-      await self.persist('idsChosen', ids)
-    if (keyId !== '' && keyId !== settings.config.discard) return
-    if (readKeyText(settings) === undefined) writeKeyText(settings, randomBytes(32).toString('base64url'))
-    const { id } = localKey(settings)
-    if (id !== keyId) await self.persist('created', id)
+    const isChosen =
+      ids !== undefined && ids !== self.state.ids && self.node.formatLevel >= formatLevels.userIds
+    const isNew = keyId === '' || keyId === settings.config.discard
+    if (isNew && readKeyText(settings) === undefined)
+      writeKeyText(settings, randomBytes(32).toString('base64url'))
+    const id = isNew ? localKey(settings).id : keyId
+    // A backup takes a store with a single record for an empty one.
+    if (id !== keyId && isChosen) await self.persist('createdWithIds', { keyId: id, ids })
+    else if (id !== keyId) await self.persist('created', id)
+    else if (isChosen) await self.persist('idsChosen', ids)
   },
   on: {
     async since(self, known: number): Promise<StoreUpdate> {
@@ -161,6 +159,10 @@ export const store = defineActor('identity-store', {
     },
   },
 })
+
+function emptied({ version }: State, { keyId, ids }: { keyId: string; ids: IdKind | undefined }): State {
+  return { ...(ids && { ids }), keyId, version: version + 1, bytes: 0, records: new Map(), recent: [] }
+}
 
 function isPaged({ pages }: State, id: string): boolean {
   return pages?.has(pageOf(id)) === true
