@@ -1,4 +1,5 @@
 // Kernel and thread mutants, and the combined list.
+import { promiseMutants } from './promise-mutants.ts'
 import { closedMutants } from './closed-mutants.ts'
 import { durableMutants } from './durable-mutants.ts'
 import { copyReadMutants } from './read-mutants.ts'
@@ -481,4 +482,5 @@ export const mutants: readonly Mutant[] = [
   moveMutants,
   handoffMutants,
   workflowMutants,
+  promiseMutants,
 ].flat()

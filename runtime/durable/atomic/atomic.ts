@@ -251,6 +251,7 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   save(): Promise<void> {
+    this.#saved?.reset()
     return new Promise((resolve, reject) =>
       this.write(this.#stored.whole(this.#log.owner.takeStaged()), (fault) =>
         fault ? reject(fault) : resolve(),

@@ -1,4 +1,5 @@
 // erase: removes an actor's records from every node or from the store.
+import { childRuns } from '../workflows/child-runs.ts'
 import { lockForErasure } from './lock-for-erasure.ts'
 import { actorOfStream } from '../../../../runtime/durable/keys/key-archive.ts'
 import { checkCancelled } from '../../../journal/maintenance/compactor.ts'
@@ -168,9 +169,7 @@ async function eraseActor(input: EraseInput, context: MainContext): Promise<Eras
     await withoutService(context, 'prepareOfflineErasure', input.actor)
   }
   if (!input.children || input.status) return await eraseOne(input, context)
-  const { levels, kept } = await (
-    await import('../workflows/child-runs.ts')
-  ).childRuns(context.node, input.actor)
+  const { levels, kept } = await childRuns(context.node, input.actor)
   // The deepest go first, so that a repeated command still finds the rest.
   for (const level of levels.toReversed())
     await Promise.all(level.map((actor) => eraseOne({ ...input, actor }, context)))

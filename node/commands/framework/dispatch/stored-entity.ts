@@ -1,4 +1,5 @@
 // Reads an entity from its records, for commands whose actor is not in memory. Nothing here activates it.
+import { liveHubOf } from '../../../features/live-views/live-hub.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { entityKeyOf } from '../../../journal/walk.ts'
 import { ownerOf } from '../../../cluster/commit-feed/committed-records.ts'
@@ -27,7 +28,6 @@ export async function readStored(node: CommandNode, path: string): Promise<Store
   const type = entityManager.register.find(path)
   if (type?.definition.isDurable !== true) return undefined
   const entity = { definition: type.definition, key, path }
-  const { liveHubOf } = await import('../../../features/live-views/live-hub.ts')
   const stored = await liveHubOf(node).read(entity)
   if (!stored.hasData && stored.deliveryState.timerCount + stored.deliveryState.unackedCount === 0)
     return undefined
