@@ -175,7 +175,7 @@ class ReleaseCheck {
   /** Has a `previous` table only if that table would answer queries. */
   async #tablesIn(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
     const { canAnswerMeanwhile, chooseTable } = await loadTables()
-    const { previous, ...choice } = await chooseTable(store, definition)
+    const { previous, ...choice } = await chooseTable(store, definition, { trustsVersion: true })
     const isOnline = previous !== undefined && canAnswerMeanwhile(store.database, previous)
     return { ...choice, previous: isOnline ? previous : undefined }
   }

@@ -102,7 +102,12 @@ export class EntityWalk {
       for (const entity of read.flat()) {
         bytes += durability.codec.encode(
           {
-            state: { version: 0, data: entity.state, shared: [], isChecked: definition.isAtomic && definition.keepsState },
+            state: {
+              version: 0,
+              data: entity.state,
+              shared: [],
+              isChecked: definition.isAtomic && definition.keepsState,
+            },
             timers: entity.timers ?? [],
           },
           `list "${entity.path}"`,

@@ -3,6 +3,7 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { defineApp, defineCron, defineWorkflow, Fault } from 'troupe'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { decisionsApp } from './decisions-app.ts'
@@ -66,6 +67,7 @@ test('a cancellation after a failure is kept, and an action that can change noth
       step: 'charge',
       idempotencyKey: bank.keys.get(run.slice(6)),
       kind: 'undoable',
+      mayEnd: true,
       mayRetry: false,
     })
     await service.call('workflow resume', { run, forget: true })
@@ -189,3 +191,44 @@ test.skipIf(!hasChromium)('an operator ends every kind of waiting run on the pag
   await page.keyboard.type('q')
   await page.getByText('^C').waitFor()
 })
+
+test.skipIf(!hasChromium)(
+  'an operator ends a run behind an effect, a failing compensation and a hung step, and pauses a schedule',
+  async () => {
+    const refunds: unknown[] = []
+    const payout = defineWorkflow('payout', async (flow, how: string) => {
+      await flow.step('debit', (): any => ({}), { compensate: ({ receipt }) => refunds.push(receipt.id) })
+      if (how === 'paid') await flow.step('pay', () => 1)
+      const options = { needsCompensation: false, retry: { attemptsMax: 1 } }
+      if (how === 'hung') await flow.step('notify', () => new Promise(() => {}), options)
+      throw new Fault('address-invalid', 'The mailbox does not exist')
+    })
+    const jobs = defineCron('jobs', { run() {} })
+    const schedules = [{ definition: jobs, key: 'report', pattern: '30 3 * * *' }]
+    const apps = [defineApp({ name: 'payouts', entities: [payout, jobs], schedules })]
+    await using service = await serveInProcess({ apps, log: false })
+    await startOrders(service, payout, { hung: 'hung', paid: 'paid', broken: 'broken' })
+    await using ui = await openInspector(service, 'run?path=payout/paid')
+    const { page } = ui
+    async function choose(field: string, value: string, button: string, result?: string) {
+      await page.getByLabel(field).selectOption(value)
+      if (result !== undefined) await page.getByLabel('Result').fill(result)
+      expect(await ui.axe()).toEqual([])
+      if (process.env['TEST_SCREENSHOTS'] !== undefined)
+        await ui.screenshot(join(process.env['TEST_SCREENSHOTS'], `choice-${value}.png`))
+      await page.getByRole('button', { name: button }).click()
+    }
+    await choose('Outcome', 'end', 'Decide')
+    await ui.goto('run?path=payout/broken')
+    await choose('Outcome', 'corrected', 'Decide', '{"receipt":{"id":7}}')
+    await ui.goto('run?path=payout/hung')
+    await choose('Running step', 'notify', 'End the attempt')
+    await choose('Outcome', 'undone', 'Decide')
+    for (const key of ['paid', 'broken', 'hung'])
+      await expect.poll(() => statusOf(service, `payout/${key}`)).toBe('failed')
+    expect(refunds).toEqual([7])
+    await ui.goto('schedules')
+    await page.getByRole('button', { name: 'Pause' }).click()
+    await page.getByRole('button', { name: 'Resume' }).waitFor()
+  },
+)

@@ -3,12 +3,19 @@ import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
-const note = defineEntity('note', { state: () => ({ text: '' }), on: { write: ({ state }) => void (state.text = 'x') } })
+const note = defineEntity('note', {
+  state: () => ({ text: '' }),
+  on: { write: ({ state }) => void (state.text = 'x') },
+})
 const keys = ['a', 'b', 'c']
 const wipe = defineWorkflow('wipe', (flow) =>
-  flow.step('erase', async ({ node }) => void (await Promise.all(keys.map((key) => node.admin.erase(`note/${key}`)))), {
-    retry: { attemptsMax: 50 },
-  }),
+  flow.step(
+    'erase',
+    async ({ node }) => void (await Promise.all(keys.map((key) => node.admin.erase(`note/${key}`)))),
+    {
+      retry: { attemptsMax: 50 },
+    },
+  ),
 )
 const access = { wipe: { role: 'user', messages: ['start', 'ended'] } } as const
 

@@ -66,10 +66,12 @@ function library(bug: string) {
   })
   const lending = defineWorkflow('lending', async (flow, request: Request) => {
     const { id } = request
-    await flow.ask(loan, id, 'price', request, { compensate: (_, { ask }) => ask(loan, id, 'withdraw') })
+    await flow.ask(loan, id, 'price', request)
     await flow.ask(loan, id, 'open')
     await flow.ask(member, request.owner, 'visit')
     await flow.ask(shelf, 'main', 'reserve', id, bug === 'undo' ? {} : { compensate: 'release' }) // undo
+    // A run would pause if a step without a compensation followed this one.
+    await flow.step('offer', () => id, { compensate: (_, { ask }) => ask(loan, id, 'withdraw') })
     await flow.step('notice', () => fetch('https://mail.test', { method: 'POST' }).then(() => undefined), {
       needsCompensation: false,
     })
@@ -129,7 +131,7 @@ test.for([
   expect(accused, report).toEqual([lineOf(bug)])
   expect(report).toContain(text)
   const history = readFileSync(/history: (.*)/.exec(report)![1]!, 'utf8')
-  expect(history).toMatch(/no compensation for "loan.open"/)
+  expect(history).toMatch(/no compensation for.*"loan.open"/)
   expect(history).not.toMatch(/no compensation for.*"notice"/)
 })
 

@@ -35,6 +35,8 @@ export interface TableChoice {
 export interface KnownTables {
   /** Of the table that it uses, which needs no second sample. */
   readonly signature?: string | undefined
+  /** Takes `indexVersion` at its word, for a caller that compares every row itself. */
+  readonly trustsVersion?: boolean
   /** By the names of the tables that it has left. */
   readonly differences?: ReadonlyMap<string, Difference>
 }
@@ -79,6 +81,7 @@ export async function chooseTable(
   )
   const isRefuted =
     declared !== undefined &&
+    known.trustsVersion !== true &&
     own?.notes.builtMs === undefined &&
     (await firstDifference(store, definition, declared.table, [])) !== undefined
   const previous = isRefuted ? undefined : declared
@@ -142,6 +145,8 @@ async function signatureByRows(
   if (known.signature !== undefined) return { signature: known.signature, witnesses: [] }
   const related = versions.filter(({ signature }) => signature.startsWith(plain))
   if (related.length === 0) return { signature: plain, witnesses: [] }
+  if (known.trustsVersion === true && definition.spec.indexVersion !== undefined)
+    return { signature: await signatureAmong(store, definition, plain, related), witnesses: [] }
   const noted = [...new Set(related.flatMap(({ notes }) => notes.witnesses ?? []))]
   const witnesses = new Map<string, ComputedFields>()
   const fitting: Version[] = []
