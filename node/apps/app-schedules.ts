@@ -111,7 +111,7 @@ export class AppSchedules {
     const paths: string[] = []
     for (const type of this.#types) {
       const query = { where: { setBy: `${kind} ${this.#app.name}` }, limit: 1_000 }
-      const { rows } = await this.#context.node.query(type as never, query as never)
+      const { rows } = await this.#context.node.query(type, query)
       paths.push(...rows.map(({ key }) => entityPath(type, key)))
     }
     return paths.filter((path) => !this.#own.has(path))

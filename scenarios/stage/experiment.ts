@@ -77,15 +77,15 @@ export async function runFault(
   }
   const disrupting = disrupt()
   const measuring = Promise.all(
-    steadyStates.map(async (steady) => ({ steady, ...(await steady.measure(disrupting)) })),
+    steadyStates.map(async (steady) => ({ steady, result: await steady.measure(disrupting) })),
   )
   // A probe that throws must not leave the fault in place.
   await Promise.allSettled([disrupting, measuring])
   await disrupting
   const measured = await measuring
-  const outages = measured.map(({ steady, outageMs }) => [steady.what, Math.round(outageMs)] as const)
+  const outages = measured.map(({ steady, result }) => [steady.what, Math.round(result.outageMs)] as const)
   say(`${label} has ended${outages.map(([what, ms]) => `; longest outage of "${what}": ${ms} ms`).join('')}`)
-  for (const { steady, ...result } of measured) judge(steady, result, `during ${label}`)
+  for (const { steady, result } of measured) judge(steady, result, `during ${label}`)
   return { victims, outagesMs: Object.fromEntries(outages) }
 }
 

@@ -64,15 +64,17 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
   )
 }
 
+function withSortedFields(_: string, value: unknown): unknown {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+    : value
+}
+
 /** Equal for two calls of one tool with the same input, in whatever order its fields are written. */
 function callSignature({ function: { name, arguments: json } }: ToolCall): string {
-  const sorted = (_: string, value: unknown): unknown =>
-    typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-      : value
   let input = json
   try {
-    input = JSON.stringify(JSON.parse(json), sorted)
+    input = JSON.stringify(JSON.parse(json), withSortedFields)
   } catch {
     // The call itself reports invalid arguments.
   }

@@ -1,8 +1,7 @@
 // Messages of the node move protocol. Input is validated here or at the point of use.
-import { isStringArray } from '../../../runtime/base/predicates.ts'
+import { isStringArray, isCount } from '../../../runtime/base/predicates.ts'
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { isPath } from '../../../runtime/contracts/path.ts'
-import { isCount } from '../../../runtime/base/predicates.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
 import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'

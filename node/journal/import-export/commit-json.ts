@@ -8,11 +8,13 @@ import type { JournalAdminContext } from '../maintenance/admin-context.ts'
 
 type StoredState = NonNullable<Commit['state']>
 
-/** Decoding makes one ref of a Set's two refs to one path, so the shared objects are numbered anew. */
 export function jsonOfBody(codec: CommitCodec, body: Uint8Array): unknown {
-  const renumbered = ({ shared, ...state }: StoredState): StoredState =>
-    shared === undefined ? state : { ...state, shared: findSharedObjects(state.data) ?? [] }
   return toExactJson(withStates(codec.decode(body), renumbered), isRef)
+}
+
+/** Decoding makes one ref of a Set's two refs to one path, so the shared objects are numbered anew. */
+function renumbered({ shared, ...state }: StoredState): StoredState {
+  return shared === undefined ? state : { ...state, shared: findSharedObjects(state.data) ?? [] }
 }
 
 /** @throws if the JSON is no commit; the file is untrusted */

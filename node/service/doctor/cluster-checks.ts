@@ -323,8 +323,9 @@ function leaseFindings({ name, statistics }: NodeReport, usesStore: boolean): Fi
 
 /** PostgreSQL has its own backups, a staging copy uploads none, and an untrusted node is not the place for one. */
 function lacksBackup({ node, backup }: Recovery): boolean {
-  const isTrusted = (node.cluster?.facts.member(node.cluster.member)?.kind ?? 'trusted') === 'trusted'
-  return backup === undefined && node.journalUpkeep?.folder !== undefined && !node.isHoldingWork && isTrusted
+  const member = node.cluster?.facts.member(node.cluster.member)
+  if (member !== undefined && !isTrusted(member)) return false
+  return backup === undefined && node.journalUpkeep?.folder !== undefined && !node.isHoldingWork
 }
 
 export async function recoveryFindings({ node, backup }: Recovery): Promise<Finding[]> {

@@ -12,10 +12,10 @@ test('refuses exactly an empty or missing folder that is no volume, without a st
   writeFileSync(join(folder.path, 'used/service.json'), '')
   const [, generated] = /TROUPE_VOLUME=(\w+)$/m.exec(deployFiles['Dockerfile']!)!
   const refused: unknown[] = []
+  const places = [undefined, 'postgres://db'].flatMap((store) => [false, true].map((is) => [store, is] as const))
   for (const name of ['missing', 'empty', 'used'])
     for (const TROUPE_VOLUME of [generated, 'none', undefined])
-      for (const store of [undefined, 'postgres://db'])
-        for (const isVolume of [false, true])
+      for (const [store, isVolume] of places)
           try {
             requireVolume({ data: join(folder.path, name), store }, { TROUPE_VOLUME }, () => isVolume)
           } catch (fault: any) {

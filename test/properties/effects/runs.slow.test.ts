@@ -52,7 +52,7 @@ const programs = items
 function modelOf({ items: pair, isParallel, ending }, level) {
   const first = pair.findIndex(([, cover]) => cover === 'compensated')
   const stays = pair.some(
-    ([kind, cover], at) => cover === 'bare' && kind !== 'idle ask' && (isParallel || at > first),
+    ([kind, cover], at) => cover === 'bare' && kind !== 'idle ask' && (isParallel === true || at > first),
   )
   return {
     pauses: ending === 'unknown outcome' || (stays && level === 11),

@@ -2,8 +2,7 @@
 // switch on this phase. The phase is not stored, so the runs of earlier releases have one too.
 import { isActive } from './history.ts'
 import type { FaultRecord } from '../../../../runtime/faults/fault-class.ts'
-import type { History } from './history.ts'
-import type { StepRecord } from './history.ts'
+import type { History, StepRecord } from './history.ts'
 
 /**
  * What is known of the step for which an aborted run waits.

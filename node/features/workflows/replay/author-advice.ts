@@ -3,9 +3,8 @@ import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { unguardedSteps } from './compensation.ts'
 import { warnOnce } from '../../../../runtime/cell/diagnostics/warn-once.ts'
 import type { Execution } from './execution.ts'
-import type { History } from '../history/history.ts'
+import type { History, WorkflowSelf } from '../history/history.ts'
 import type { Replayer } from './replayer.ts'
-import type { WorkflowSelf } from '../history/history.ts'
 
 export async function adviseAuthor(
   self: WorkflowSelf,

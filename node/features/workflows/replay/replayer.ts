@@ -5,10 +5,9 @@ import { drainMicrotasks } from '../../../platform/drain-microtasks.ts'
 import { rulesOf } from '../history/rules.ts'
 import type { Owner } from '../../../../runtime/cell/context.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
-import type { StepRecord } from '../history/history.ts'
+import type { StepRecord, History } from '../history/history.ts'
 import type { RunLog } from '../history/run-log.ts'
 import type { Flow } from '../types.ts'
-import type { History } from '../history/history.ts'
 
 export type WorkflowBody = (flow: Flow, input: unknown) => unknown
 

@@ -21,7 +21,7 @@ export class RevivalSweep {
   readonly #deps: RevivalSweepDeps
   /** The last path of the running pass. Undefined between passes. */
   #after: string | undefined = ''
-  #missed: { readonly path: string; readonly visits: number; readonly dueMs: number }[] = []
+  readonly #missed: { readonly path: string; readonly visits: number; readonly dueMs: number }[] = []
   #isStepping = false
 
   constructor(deps: RevivalSweepDeps) {
