@@ -1,5 +1,4 @@
 // Copies a state or a payload in memory, which is several times faster than serializing it.
-import { refuseWrite } from '../protocol/payload-kind.ts'
 
 export interface CopyOptions {
   /** Makes the copy throw a TypeError when it is changed. */
@@ -15,6 +14,11 @@ export interface CopyFacts {
   values: number
   /** False if it is certain that no object occurs twice or lacks a prototype. */
   mayRepeat: boolean
+}
+
+/** Stands in for each method that would change a frozen Map or Set. It is no part of the value. */
+export function refuseWrite(): never {
+  throw new TypeError('The state is read-only')
 }
 
 const readOnly: PropertyDescriptor = { value: refuseWrite }

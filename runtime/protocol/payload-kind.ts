@@ -1,5 +1,6 @@
 // Classifies a single value as the codec would.
 import { isDeepStrictEqual, types } from 'node:util'
+import { refuseWrite } from '../base/copy-data.ts'
 import { escapeText } from '../faults/escape.ts'
 import { Fault } from '../faults/fault.ts'
 
@@ -43,11 +44,6 @@ function objectKind(value: object): PayloadKind {
   if (prototype === Map.prototype) return types.isMap(value) ? 'map' : 'foreign'
   if (prototype === Set.prototype) return types.isSet(value) ? 'set' : 'foreign'
   return prototype === Date.prototype && types.isDate(value) ? 'leaf' : 'foreign'
-}
-
-/** Stands in for each method that would change a frozen Map or Set. It is no part of the value. */
-export function refuseWrite(): never {
-  throw new TypeError('The state is read-only')
 }
 
 function hasOwnProperties(value: object): boolean {

@@ -10,17 +10,23 @@ import { checkKnown, faultImpossible } from './environment.ts'
 import { simulatedFaults } from './simulated-faults.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { ChaosFault } from '../chaos/faults/chaos-fault.ts'
-import type { Environment, FaultOptions, FaultReport, Mode } from './environment.ts'
-import type { ScenarioSpec } from './scenario.ts'
+import type { Environment, FaultOptions, FaultReport, Kinds, Mode } from './environment.ts'
 import type { SteadyState } from './steady-state.ts'
 
 /** These act for their whole duration before they return. */
 const selfTimed: ReadonlySet<string> = new Set(['tour', 'hog'])
 
+/** The part of a scenario that decides where its faults can run. */
+interface FaultNeeds {
+  readonly faults?: readonly string[]
+  readonly kinds?: Kinds
+  readonly serves?: boolean
+}
+
 /** The mode `local` also checks what this machine allows, before it starts a node. @throws {Fault} `scenario-invalid` `act-impossible` */
 export function checkFaults(
   mode: Mode,
-  { faults = [], kinds = {}, serves }: ScenarioSpec,
+  { faults = [], kinds = {}, serves }: FaultNeeds,
   count: number,
 ): void {
   for (const { name, nodesMin = 1 } of faults.map(requireFault)) {
