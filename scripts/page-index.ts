@@ -53,7 +53,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    '../glossary api/README commands console configuration settings entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics faults limits thresholds guarantees client healing benchmarks',
+    '../glossary api/README commands console configuration settings entities failures simulation stored-data backup cluster mesh restrictive-networks message-policies inspector deployment queries postgres workflows agents connectors rooms rollouts scenarios metrics metric-list faults limits thresholds guarantees client healing benchmarks',
   ],
   [
     'Internals',

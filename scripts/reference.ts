@@ -9,6 +9,7 @@ import { commandReference } from './command-reference.ts'
 import { faultReference } from './fault-reference.ts'
 import { limitReference } from './limit-reference.ts'
 import { checkLinkedOptions } from './option-docstrings.ts'
+import { metricReference } from './metric-reference.ts'
 import { pageIndex } from './page-index.ts'
 import { publicSurface, surfacePath } from './public-surface.ts'
 import { settingsReference } from './settings-reference.ts'
@@ -30,6 +31,7 @@ const pages = [
   { name: 'commands', title: 'Commands', body: await commandReference(files) },
   { name: 'console', title: 'Console commands', body: reference(consoleCommands) },
   { name: 'settings', title: 'Settings of the bundled apps', body: await settingsReference() },
+  { name: 'metric-list', title: 'List of metrics', body: metricReference(files) },
   { name: 'faults', title: 'Faults', body: faultReference(files) },
   { name: 'limits', title: 'Limits', body: limitReference(files) },
 ]

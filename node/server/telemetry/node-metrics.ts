@@ -47,7 +47,7 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     ),
     metric(
       'unreadable_entities',
-      'Entities whose stored data this release has failed to read in the last ten minutes.',
+      'Entities whose stored data this release has failed to read in the last ten minutes, up to 10,000.',
       statistics.unreadable ?? 0,
     ),
     metric(
@@ -198,7 +198,7 @@ function clusterMetrics(
     ),
     metric(
       'cluster_slow',
-      '1 while the node is slow for that cause.',
+      '1 while the node is slow for that cause: disk, pauses or database.',
       labelled('cause', {
         disk: 0,
         pauses: 0,

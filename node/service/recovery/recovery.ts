@@ -64,7 +64,7 @@ export function recoveryMetrics({ scrubber, backup }: Recovery): AppMetric[] {
     },
     {
       name: 'troupe_backup_problem',
-      help: '1 while the continuous backup has a problem of this kind.',
+      help: '1 while the continuous backup has a problem of this kind: refused, damaged, slow, failing or partial.',
       type: 'gauge',
       values: status === undefined ? [] : problems,
     },

@@ -9,4 +9,12 @@ export interface Edit {
   readonly replace: string
 }
 
-export const edits: readonly Edit[] = []
+/** These apps show and share by login name. */
+const withNamesAsIds = ['node/cli/assets/web', 'examples/tickets', 'examples/arena']
+
+export const edits: readonly Edit[] = withNamesAsIds.map((folder) => ({
+  row: 'Start a service without any data, and use `caller.id` as a login name',
+  file: `${folder}/troupe.yaml`,
+  find: '    registration:',
+  replace: '    ids: names\n    registration:',
+}))

@@ -13,7 +13,10 @@ test('a hung handler is a problem for doctor', async () => {
   const hung = node.entity(twin, 'pump')
   hung.tell('probe')
   await cluster.advance(5_000)
-  const check = (serviceCheck as any).run({}, { node, app: { state: { node } } })
+  const check = (serviceCheck as any).run(
+    {},
+    { node, app: { state: { node }, cluster: { exposures: () => [] } } },
+  )
   const findings = (await cluster.through<any[]>(check)).filter((one) => one.check === 'stuck work')
   expect(findings).toMatchObject([
     { level: 'problem', message: expect.stringContaining('"probe" of twin/pump') },
@@ -29,7 +32,10 @@ test('an entity that cannot be indexed is a problem for doctor', async () => {
   await using node = await startNode(options)
   const user = defineEntity('user', { ...spec, index: ({ name }) => ({ name: name.toLowerCase() }) })
   await expect(node.query(user, {})).rejects.toMatchObject({ code: 'index-incomplete' })
-  const findings = await (serviceCheck as any).run({}, { node, app: { state: { node } } })
+  const findings = await (serviceCheck as any).run(
+    {},
+    { node, app: { state: { node }, cluster: { exposures: () => [] } } },
+  )
   expect(findings.filter((one) => one.check === 'indexes' && one.level !== 'ok')).toMatchObject([
     { level: 'problem', message: expect.stringContaining('cannot index 1 of') },
   ])
@@ -58,7 +64,7 @@ test('doctor names a short mailbox that is far behind, and tells a crash loop fr
   for (let count = 0; count < 500; count++) node.lookup(printer, 'printer').tell('print')
   await cluster.advance(35_000)
   const findings = await cluster.through<any[]>(
-    (serviceCheck as any).run({}, { node, app: { state: { node } } }),
+    (serviceCheck as any).run({}, { node, app: { state: { node }, cluster: { exposures: () => [] } } }),
   )
   expect(findings.filter(({ check }) => check === 'mailbox')).toMatchObject([
     {

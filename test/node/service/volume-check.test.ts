@@ -12,15 +12,17 @@ test('refuses exactly an empty or missing folder that is no volume, without a st
   writeFileSync(join(folder.path, 'used/service.json'), '')
   const [, generated] = /TROUPE_VOLUME=(\w+)$/m.exec(deployFiles['Dockerfile']!)!
   const refused: unknown[] = []
-  const places = [undefined, 'postgres://db'].flatMap((store) => [false, true].map((is) => [store, is] as const))
+  const places = [undefined, 'postgres://db'].flatMap((store) =>
+    [false, true].map((is) => [store, is] as const),
+  )
   for (const name of ['missing', 'empty', 'used'])
     for (const TROUPE_VOLUME of [generated, 'none', undefined])
       for (const [store, isVolume] of places)
-          try {
-            requireVolume({ data: join(folder.path, name), store }, { TROUPE_VOLUME }, () => isVolume)
-          } catch (fault: any) {
-            refused.push([name, TROUPE_VOLUME, store, isVolume, fault.code])
-          }
+        try {
+          requireVolume({ data: join(folder.path, name), store }, { TROUPE_VOLUME }, () => isVolume)
+        } catch (fault: any) {
+          refused.push([name, TROUPE_VOLUME, store, isVolume, fault.code])
+        }
   expect(refused).toEqual(
     ['missing', 'empty'].map((name) => [name, 'required', undefined, false, 'config-invalid']),
   )
