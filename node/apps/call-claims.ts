@@ -3,7 +3,7 @@
 // Each entity deduplicates by itself, but knows nothing of an attempt that went to another entity, such as one with a
 // random key. So a command claims each entity and message before it first sends that. A claim is an ask with an
 // idempotency key to an entity of Troupe's own, and expires as other keys do. A repeat reads the claims in their order.
-// It may add a claim, unless that would take the place of one for the same type and message which it has not repeated.
+// It may add a claim only when it has repeated all stored ones, so that nothing takes the place of an earlier change.
 import { Fault } from '../../runtime/faults/fault-class.ts'
 import { claimHolder } from '../hosting/entities/claim-holder.ts'
 import { digestOf, payloadDigest } from '../../runtime/durable/keys/digest.ts'
@@ -69,7 +69,7 @@ export class CallClaims implements KeyedCall {
   /** At the end of the stored claims, the next claim need not wait for this one's `write`, so they share a sync. */
   async #claim(claim: string, target: string): Promise<{ readonly write?: Promise<void> }> {
     const refusal = (): Fault => this.#reused(`it went to another entity than "${target}"`)
-    if (this.#isAtEnd && !this.#stored.includes(claim) && this.#mayAdd(claim)) {
+    if (this.#isAtEnd && !this.#stored.includes(claim) && this.#mayAdd) {
       this.#own.add(claim)
       const write = this.#ask(this.#stored.push(claim), claim, refusal).then((stored) => {
         // Another attempt runs at the same time.
@@ -80,7 +80,7 @@ export class CallClaims implements KeyedCall {
     while (!this.#stored.includes(claim)) {
       const stored = await this.#ask(
         this.#stored.length + 1,
-        this.#mayAdd(claim) ? claim : undefined,
+        this.#mayAdd ? claim : undefined,
         refusal,
       )
       this.#stored.push(stored.claim)
@@ -90,12 +90,8 @@ export class CallClaims implements KeyedCall {
     return {}
   }
 
-  #mayAdd(claim: string): boolean {
-    const kind = claim.slice(0, claim.indexOf(' '))
-    return (
-      this.#own.size === this.#stored.length ||
-      this.#stored.every((one) => this.#own.has(one) || !one.startsWith(kind))
-    )
+  get #mayAdd(): boolean {
+    return this.#own.size === this.#stored.length
   }
 
   /** @param claim is stored if the place has none; without it, such a place is refused */

@@ -21,6 +21,8 @@ export interface Owner {
   readonly nextKey?: NextKey
   /** Set within a workflow step, which releases such a key at its end. Until then, the key does not expire. */
   keyUsed?(path: string, once: { readonly key: string; readonly name: string; readonly caller: string }): void
+  /** Set within a workflow step: reports that a message of it has changed an entity, or may have. */
+  readonly acted?: () => void
   /** Set for the body of a workflow, which must do the same at each replay. */
   readonly isReplayed?: boolean
   /** The clock of an actor's thread, from which a simulation supplies dates and timers. */

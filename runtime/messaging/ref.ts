@@ -219,6 +219,8 @@ export class LocalRef implements Ref {
       keyUsed?.(path, { key, name, caller: headerFor(cause, given).metadata?.['caller'] ?? '' })
       options = { ...given, retryKey: key, keepsRetryKey: keyUsed !== undefined }
     }
+    const acted = cause !== undefined && mayChange && given.reportsNoChange !== true ? contextOwner()?.acted : undefined
+    if (acted !== undefined) return reportingEffect(this.#askWithOptions(message, timeoutMs, cause, options), acted)
     const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
     const claim = keyedCall?.before(mayChange ? { paths: [path], name } : undefined)
     if (claim === undefined) return this.#askWithOptions(message, timeoutMs, cause, options)
@@ -239,6 +241,8 @@ export class LocalRef implements Ref {
       return false
     const message = { name, payload: this.prepare('tell', name, given) }
     const { metadata, isExternal } = options ?? {}
+    // The step does not wait for the outcome.
+    if (cause !== undefined) contextOwner()?.acted?.()
     this.#askKeyed(message, keyedTellTimeoutMs, cause, { metadata, isExternal, nextKey }).catch(
       (error: unknown) =>
         this.#host.events.log(
@@ -633,6 +637,18 @@ function headerFor(
     return { metadata, isExternal, isUntrusted: true, needsSeat: options.needsSeat, order: options.order }
   if (options?.needsSeat === true) return { metadata, isExternal, isUntrusted: true, needsSeat: true }
   return isExternal === true ? { metadata, isExternal, isUntrusted: true } : { metadata, isExternal }
+}
+
+/** Calls `acted` unless the request is refused, which has changed nothing. */
+export async function reportingEffect<T>(request: Promise<T>, acted: () => void): Promise<T> {
+  try {
+    const reply = await request
+    acted()
+    return reply
+  } catch (error) {
+    if (Fault.is(error) && error.outcome === 'unknown') acted()
+    throw error
+  }
 }
 
 /** An ask that failed before it was sent. */

@@ -13,7 +13,7 @@ import {
   nextCompensation,
   stuckCompensations,
   uncertainStep,
-  effectsInTheWay,
+  effectsInTheWay, hasEffects,
 } from './replay/compensation.ts'
 import {
   askMoved,
@@ -166,7 +166,7 @@ export class RunDriver {
     const last = outcome !== undefined && 'result' in outcome ? this.#lastSteps(execution) : []
     if (last.length > 0) return steps.begin(last) || steps.recordAttempts() || steps.fireDue(last)
     if (outcome !== undefined && 'continues' in outcome)
-      return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result)
+      return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result, execution)
     if (outcome !== undefined && 'result' in outcome)
       await adviseAuthor(this.#self, replayer, execution, log.history)
     if (outcome !== undefined) return this.#finish(outcome)
@@ -253,9 +253,11 @@ export class RunDriver {
   }
 
   /** The new generation starts with the next message, so that a function that continues at once cannot block the actor. */
-  #continue(input: unknown): false {
+  #continue(input: unknown, execution: Execution): false {
     const { log, steps, replayer } = this
-    log.record('continued', { input: log.copy(input), runId: secretId(localRef(this.#self.ref).host.random) })
+    log.record('continued', {
+...(hasEffects(log.history, execution) && { hasEarlierEffects: true }),
+input: log.copy(input), runId: secretId(localRef(this.#self.ref).host.random) })
     log.afterCommit(() => steps.cancelAll())
     replayer.discard()
     this.#hasContinued = true

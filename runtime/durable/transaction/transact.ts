@@ -11,7 +11,7 @@ import { Operation } from '../../cell/diagnostics/operations.ts'
 import { Fault } from '../../faults/fault.ts'
 import { mergeMetadata, taskName } from '../../protocol/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
-import { contextKeys, isRef, keepsKeys } from '../../messaging/ref.ts'
+import { contextKeys, isRef, keepsKeys, reportingEffect } from '../../messaging/ref.ts'
 import { retryKeySuffix, retryOn } from '../../messaging/retry.ts'
 import { gateOf } from '../../messaging/gate-of.ts'
 import { isKey, keyCharactersMax } from '../../protocol/system-messages.ts'
@@ -51,7 +51,7 @@ async function transact(
     derived ??
     (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
   const caller = options.metadata?.['caller'] ?? ''
-  const keyUsed = cause === undefined ? undefined : contextOwner()?.keyUsed
+  const { keyUsed, acted } = (cause === undefined ? undefined : contextOwner()) ?? {}
   if (derived !== undefined) keyUsed?.(decider, { key: derived, name: stepName, caller })
   const once = key
     ? {
@@ -78,7 +78,8 @@ async function transact(
   if (claim !== undefined) await claim
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {
-    const result = await (retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt())
+    const running = retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt()
+    const result = await (acted === undefined ? running : reportingEffect(running, acted))
     operation.end()
     return result
   } catch (error) {

@@ -117,6 +117,32 @@ test('a parent does not undo its steps behind the effect of a child that has fai
   expect([(await node.entity(parent, 'one').ask('status')).status, undone('parent')]).toEqual(['paused', []])
 })
 
+const refuse = () => Promise.reject(endings.refusal())
+const relay: any = defineWorkflow('relay', async (flow, isFirst: boolean) => {
+  if (!isFirst) throw endings.refusal()
+  await flow.step('pay', () => 1)
+  return flow.continueAsNew(false)
+})
+const hiddenEffects = {
+  'an ask through a ref': (flow) => flow.step('pay', ({ entity }) => entity(tally, 'bank').ask('add').then(refuse)),
+  'a tell': (flow) => flow.step('pay', ({ entity }) => (entity(tally, 'bank').tell('add'), refuse())),
+  'a transaction of the node': (flow) => flow.step('pay', ({ entity, node }) => node.transact([entity(tally, 'bank')], (one) => one.ask('add')).then(refuse)),
+  'an earlier attempt': (flow) => flow.step('pay', ({ attempt }) => (attempt === 1 ? Promise.reject(endings['unknown outcome']()) : refuse())),
+  'an earlier generation of a child': (flow) => flow.child(relay, 'one', true),
+}
+
+test.each(Object.keys(hiddenEffects))('a refusal after %s does not make the run undo its steps', async (how) => {
+  world.clear()
+  const withdrawal: any = defineWorkflow('withdrawal', async (flow) => {
+    await flow.step('debit', () => 1, covers.compensated('withdrawal', 'debit'))
+    await hiddenEffects[how](flow)
+  })
+  const { node } = await oneNode()
+  await node.entity(withdrawal, 'one').ask('start')
+  await node.advance(60_000)
+  expect([(await node.entity(withdrawal, 'one').ask('status')).status, undone('withdrawal')]).toEqual(['paused', []])
+})
+
 const refunds: unknown[] = []
 const refunding: any = defineWorkflow('refunding', async (flow) => {
   await flow.step('charge', (): any => ({}), { compensate: ({ receipt }) => void refunds.push(receipt.id) })
@@ -139,6 +165,7 @@ test.for([
     await node.advance(waitMs)
     await run.ask('status')
     expect(stuckRunOf(node.runtime.cellAt(run.path).state)?.item.name).toBe('charge')
+    await expect(run.ask('resume', { result: 1 })).rejects.toMatchObject({ code: 'retry-conflict' })
     await run.ask('resume', decision)
     await node.advance(1_000)
     const { status, fault, steps } = await run.ask('details')

@@ -111,6 +111,8 @@ export class ImportLines {
     if (comparedFields(definition, fields).length > indexFieldsMax)
       throw new TypeError(`index returns more than ${indexFieldsMax} fields`)
     if (fields !== null) encodeFields(this.#codec, path, fields)
+    if (new Set(timers.map((timer: DurableTimer) => timer.key)).size < timers.length)
+      throw new TypeError('two timers have the same key')
     return { path, body, hasTimers: timers.length > 0, erasedAtMs }
   }
 

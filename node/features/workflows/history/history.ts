@@ -56,6 +56,8 @@ export interface StepRecord extends WorkflowStep {
   readonly blocked?: 'unrecorded' | { readonly codeId: string } | undefined
   /** An operator's answer for a step that failed with an unknown outcome. */
   readonly hadEffect?: boolean
+  /** One of its attempts has changed an entity or had an unknown outcome, so a refusal does not speak for the whole step. */
+  readonly mayHaveActed?: true
   /** A completed `flow.ask` whose handler has changed nothing. */
   readonly changedNothing?: true
   /** An operator has accepted that the code now computes another payload for this ask. */
@@ -128,6 +130,8 @@ export interface History {
   createsOnce?: boolean | undefined
   /** It has started at format level 11 or later; see `RunRules`. */
   guardsEffects?: boolean | undefined
+  /** An earlier generation has had effects, which nothing undoes any more. */
+  hasEarlierEffects?: boolean | undefined
   generation?: number
   /** When the current generation began. Absent before version 0.4.0. */
   continuedMs?: number | undefined
@@ -155,7 +159,7 @@ export interface HistoryEvents {
     | 'createsOnce'
     | 'guardsEffects'
   >
-  continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
+  continued: Pick<History, 'input' | 'runId' | 'continuedMs' | 'hasEarlierEffects'>
   queued: Ticket
   admitted: undefined
   signalled: StoredSignal
@@ -246,7 +250,8 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.runId = runId
     history.startedMs = startedMs
   },
-  continued(history, { input, runId, continuedMs }) {
+  continued(history, { input, runId, continuedMs, hasEarlierEffects }) {
+    if (hasEarlierEffects === true) history.hasEarlierEffects = true
     history.continuedMs = continuedMs
     history.input = input
     history.runId = runId

@@ -56,7 +56,10 @@ export class Resumption {
 
   async #supply(result: unknown): Promise<void> {
     const [phase, log] = [this.#phase, this.#log]
-    if (phase.kind === 'undo-failing') return this.#markUndone()
+    if (phase.kind === 'undo-failing')
+      throw new Fault('retry-conflict', `Cannot resume "${this.#self.path}" with a result: the undoing of "${phase.step.name}" fails`, {
+        hint: 'Send { correctedResult } to try again with that result of the step, or { undone: true } once you have undone it by hand.',
+      })
     if (phase.kind !== 'needs-outcome') {
       const step = 'step' in phase ? phase.step : undefined
       if (step === undefined)
@@ -133,7 +136,11 @@ export class Resumption {
   #endAsItIs(): void {
     const [phase, log, { path }] = [this.#phase, this.#log, this.#self]
     const { steps, abort, endsCancelled } = log.history
-    if (!('fault' in phase) || !isActive(log.history))
+    if (!isActive(log.history))
+      throw new Fault('retry-conflict', `Cannot end "${path}": it has ended, and still owes a compensation`, {
+        hint: 'Send "retry", or "resume" with { undone: true }, or delete the run to give up.',
+      })
+    if (!('fault' in phase))
       throw workflowInvalid(`"${path}" waits for no operator, so it can only be cancelled`)
     const running = steps
       .values()

@@ -49,6 +49,17 @@ export function unguardedSteps(history: History, execution: Execution): StepReco
   return effectsAfter(history, execution, undoable).filter(({ key }) => key !== lastKey)
 }
 
+/** Whether a step has or may have had an effect that is not exempt, with or without a compensation. */
+export function hasEffects(history: History, execution: Execution): boolean {
+  if (!rulesOf(history).pausesBehindEffects) return false
+  return history.steps.values().some((step) => {
+    const request = execution.requests.get(step.key)
+    if (request?.kind !== 'step' || request.options.needsCompensation === false) return false
+    if (step.status === 'completed') return step.changedNothing !== true
+    return mayHaveEffect(step) || step.fault?.details?.['hasLastingStep'] === true
+  })
+}
+
 /** The lasting effects, except those that the function had seen before it requested any of these steps. */
 function effectsAfter(
   history: History,
@@ -116,9 +127,9 @@ function stepThatMayNeedUndoing({ steps, abort }: History, execution: Execution)
 }
 
 /** An attempt that started may have had its effect, unless it was refused. One without a fault was interrupted. */
-function mayHaveEffect({ attempts, fault }: StepRecord): boolean {
+function mayHaveEffect({ attempts, fault, mayHaveActed }: StepRecord): boolean {
   if (attempts === 0) return false
-  if (fault === undefined || fault.outcome === 'unknown') return true
+  if (mayHaveActed === true || fault === undefined || fault.outcome === 'unknown') return true
   return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true
 }
 
@@ -175,7 +186,7 @@ function faultForParent(history: History, execution: Execution): FaultRecord | u
   if (fault === undefined) return undefined
   const hasLastingStep =
     metadata?.[parentMetadata] !== undefined &&
-    (lastingStep(history, execution) !== undefined ||
+    (history.hasEarlierEffects === true || lastingStep(history, execution) !== undefined ||
       (rulesOf(history).pausesBehindEffects && lastingEffects(history, execution).length > 0))
   if (hasLastingStep === (fault.details?.['hasLastingStep'] === true)) return fault
   return { ...fault, details: { ...fault.details, hasLastingStep } }

@@ -54,6 +54,8 @@ interface Attempt extends AttemptEvidence {
   result?: AttemptResult
   hasQueried?: true
   changedNothing?: true
+  /** It has sent an entity a change through a ref or `node.transact`, which was not refused. */
+  hasActed?: true
   /** Unset for a child, which counts as a run of its own. */
   report?: (fault?: Fault) => void
   /** One for each ask that has stored a key. */
@@ -193,7 +195,8 @@ export class StepRunner {
         yield key
         continue
       }
-      const ended = { ...step, dueMs: undefined, ticket: undefined }
+      const hasActed = attempt.hasActed === true && this.#keepsDoubt(request)
+      const ended = { ...step, dueMs: undefined, ticket: undefined, ...(hasActed && { mayHaveActed: true as const }) }
       const run = {
         path: this.#self.path,
         nowMs: this.#self.now(),
@@ -338,6 +341,7 @@ export class StepRunner {
       ...(attemptsBefore !== undefined && { attemptsBefore }),
       ...(sent && { sent }),
       ...(digest !== undefined && { digest }),
+      ...(this.#mayHaveActed(request, previous) && { mayHaveActed: true as const }),
       ...(outages !== undefined && { outages }),
       ...(undelivered !== undefined && { undelivered }),
       ...(cancellation !== undefined && { cancellation }),
@@ -455,6 +459,7 @@ export class StepRunner {
       log.warn(
         `The ${kind} "${name}" has called flow for ${call}, which a replay cannot repeat. Move that call out of the ${kind}, or use its own ask and transact.`,
       )
+    const acted = (): void => void (attempt.hasActed = true)
     const keyUsed: Owner['keyUsed'] = (receiver, once) =>
       (attempt.releases ??= []).push(() => sendRelease(refAt(localRef(self.ref).host, receiver), once))
     self.task(
@@ -466,7 +471,7 @@ export class StepRunner {
             step: name,
             usedFlow,
             nextKey: derivedKeys(idempotencyKey),
-            keyUsed,
+            keyUsed, acted,
           },
           () => withMetadata(metadata, () => task(signal)),
         ),
@@ -475,6 +480,16 @@ export class StepRunner {
     if (ticket !== undefined) this.tickets.started(ticket)
     invariant(attempt.phase === 'recorded', 'An attempt of a step started twice')
     attempt.phase = 'running'
+  }
+
+  /** The receiver of an ask, a transaction or a child knows the earlier attempts, so its refusal speaks for them. */
+  #keepsDoubt({ kind, target }: StepRequest): boolean {
+    return kind === 'step' && target === undefined && rulesOf(this.#log.history).pausesBehindEffects
+  }
+
+  #mayHaveActed(request: StepRequest, previous: StepRecord | undefined): boolean {
+    if (previous === undefined || !this.#keepsDoubt(request)) return false
+    return previous.mayHaveActed === true || previous.status === 'running' || previous.fault?.outcome === 'unknown'
   }
 
   /** An ask whose payload cannot be stored fails, or succeeds, by itself. */
