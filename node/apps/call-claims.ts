@@ -4,6 +4,7 @@
 // random key. So a command claims each entity and message before it first sends that. A claim is an ask with an
 // idempotency key to an entity of Troupe's own, and expires as other keys do. A repeat reads the claims in their order.
 // It may add a claim only when it has repeated all stored ones, so that nothing takes the place of an earlier change.
+// An entity does not remember a refusal. So one that the command follows with another change is stored too, and a repeat gets it again.
 import { Fault } from '../../runtime/faults/fault-class.ts'
 import { claimHolder } from '../hosting/entities/claim-holder.ts'
 import { digestOf, payloadDigest } from '../../runtime/durable/keys/digest.ts'
@@ -12,10 +13,13 @@ import { refAt } from '../../runtime/messaging/ref.ts'
 import { setShown } from '../../runtime/faults/text-mark.ts'
 import { withErrand } from '../../runtime/cell/context.ts'
 import type { Host } from '../../runtime/cell/cell.ts'
-import type { KeyedCall } from '../../runtime/cell/context.ts'
+import type { FaultRecord } from '../../runtime/faults/fault-class.ts'
+import type { KeyedCall, KeyedChange } from '../../runtime/cell/context.ts'
 
 /** The claims are spread over this many entities, which have no state. */
 const holders = 16
+/** A refusal travels as metadata. */
+const refusalCharactersMax = 4_000
 
 export interface KeyedRequest {
   readonly command: string
@@ -40,6 +44,13 @@ export class CallClaims implements KeyedCall {
   readonly #own = new Set<string>()
   /** This attempt has added a claim, so there are no further ones to read. */
   #isAtEnd = false
+  #isRepeat = false
+  /** How often this attempt has made each claim's change. */
+  readonly #counts = new Map<string, number>()
+  /** The place for each change's refusal, and the refusal that an earlier attempt has stored there. */
+  readonly #changes = new WeakMap<KeyedChange, { readonly place: string; earlier?: FaultRecord }>()
+  /** The refusals that no change has followed yet, by place. */
+  readonly #unstored = new Map<string, Fault>()
   /** Claims are read one at a time. */
   #reading: Promise<unknown> = Promise.resolve()
   /** Messages leave in the order of their calls. Undefined until the first change. */
@@ -51,14 +62,38 @@ export class CallClaims implements KeyedCall {
     this.#attempt = randomId(node.runtime.host.random)
   }
 
-  before(change: Parameters<KeyedCall['before']>[0]): Promise<void> | undefined {
+  before(change: KeyedChange | undefined): Promise<void> | undefined {
     if (change === undefined) return this.#last?.then(() => undefined)
     const types = change.paths.map((path) => path.split('/', 1).join(''))
     const claim = `${digestOf(`${types.join()} ${change.name}`)} ${digestOf(change.paths.join())}`
-    const read = this.#reading.then(() => this.#claim(claim, change.paths.join('", "')))
+    const count = (this.#counts.get(claim) ?? 0) + 1
+    this.#counts.set(claim, count)
+    const noted: { readonly place: string; earlier?: FaultRecord } = { place: digestOf(`${claim} ${count}`) }
+    this.#changes.set(change, noted)
+    const refusals = [...this.#unstored]
+    this.#unstored.clear()
+    const read = this.#reading.then(async () => {
+      for (const [place, fault] of refusals) await this.#keyAt(place, refusalText(fault))
+      const claimed = await this.#claim(claim, change.paths.join('", "'))
+      const earlier = this.#isRepeat ? await this.#keyAt(noted.place, undefined) : undefined
+      if (earlier !== undefined) noted.earlier = JSON.parse(earlier.claim) as FaultRecord
+      return claimed
+    })
     this.#reading = read.catch(() => undefined)
     const written = read.then(({ write }) => write)
     return (this.#last = Promise.all([this.#last, written]).then(() => undefined))
+  }
+
+  async make<T>(change: KeyedChange, send: () => Promise<T>): Promise<T> {
+    const noted = this.#changes.get(change)
+    if (noted?.earlier !== undefined) throw Fault.from(noted.earlier)
+    try {
+      return await send()
+    } catch (error) {
+      if (noted !== undefined && Fault.is(error) && error.outcome === 'known')
+        this.#unstored.set(noted.place, error)
+      throw error
+    }
   }
 
   /** @throws {Fault} `key-reused` */
@@ -78,13 +113,10 @@ export class CallClaims implements KeyedCall {
       return { write }
     }
     while (!this.#stored.includes(claim)) {
-      const stored = await this.#ask(
-        this.#stored.length + 1,
-        this.#mayAdd ? claim : undefined,
-        refusal,
-      )
+      const stored = await this.#ask(this.#stored.length + 1, this.#mayAdd ? claim : undefined, refusal)
       this.#stored.push(stored.claim)
       this.#isAtEnd = stored.isNew
+      this.#isRepeat ||= !stored.isNew
     }
     this.#own.add(claim)
     return {}
@@ -100,6 +132,16 @@ export class CallClaims implements KeyedCall {
     claim: string | undefined,
     refusal: () => Fault,
   ): Promise<{ claim: string; isNew: boolean }> {
+    const stored = await this.#keyAt(String(place), claim)
+    if (stored === undefined) throw refusal()
+    return stored
+  }
+
+  /** @returns what the place holds, after storing `claim` there if it was empty */
+  async #keyAt(
+    place: string,
+    claim: string | undefined,
+  ): Promise<{ claim: string; isNew: boolean } | undefined> {
     const node = this.#node
     const { command, caller, key, input } = this.#request
     const call = digestOf(JSON.stringify([command, caller, key]))
@@ -115,7 +157,8 @@ export class CallClaims implements KeyedCall {
       return { claim: reply.slice(at + 1), isNew: reply.slice(0, at) === this.#attempt }
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'key-reused') throw error
-      throw claim === undefined ? refusal() : this.#reused('it had another input')
+      if (claim === undefined) return undefined
+      throw this.#reused('it had another input')
     }
   }
 
@@ -129,4 +172,14 @@ export class CallClaims implements KeyedCall {
       true,
     )
   }
+}
+
+function refusalText(fault: Fault): string {
+  try {
+    const text = JSON.stringify(fault)
+    if (text.length <= refusalCharactersMax) return text
+  } catch {
+    // Its details are not JSON.
+  }
+  return JSON.stringify(new Fault(fault.code, 'An earlier attempt of this call was refused'))
 }

@@ -39,9 +39,14 @@ export interface KeyedCall {
    * @param change the entities and the message, if that can change them
    * @returns what the message must wait for, if anything; it rejects with `key-reused`
    */
-  before(
-    change: { readonly paths: readonly string[]; readonly name: string } | undefined,
-  ): Promise<void> | undefined
+  before(change: KeyedChange | undefined): Promise<void> | undefined
+  /** Call after `before`. Makes the change, unless an earlier attempt has gone on after its refusal, which is then thrown. */
+  make<T>(change: KeyedChange, send: () => Promise<T>): Promise<T>
+}
+
+export interface KeyedChange {
+  readonly paths: readonly string[]
+  readonly name: string
 }
 
 /** Work outside any actor that is done for somebody, such as a command. */

@@ -219,14 +219,20 @@ export class LocalRef implements Ref {
       keyUsed?.(path, { key, name, caller: headerFor(cause, given).metadata?.['caller'] ?? '' })
       options = { ...given, retryKey: key, keepsRetryKey: keyUsed !== undefined }
     }
-    const acted = cause !== undefined && mayChange && given.reportsNoChange !== true ? contextOwner()?.acted : undefined
-    if (acted !== undefined) return reportingEffect(this.#askWithOptions(message, timeoutMs, cause, options), acted)
+    const acted =
+      cause !== undefined && mayChange && given.reportsNoChange !== true ? contextOwner()?.acted : undefined
+    if (acted !== undefined)
+      return reportingEffect(this.#askWithOptions(message, timeoutMs, cause, options), acted)
     const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
-    const claim = keyedCall?.before(mayChange ? { paths: [path], name } : undefined)
-    if (claim === undefined) return this.#askWithOptions(message, timeoutMs, cause, options)
+    const change = { paths: [path], name }
+    const claim = keyedCall?.before(mayChange ? change : undefined)
+    if (keyedCall === undefined || claim === undefined)
+      return this.#askWithOptions(message, timeoutMs, cause, options)
     // The sender may change the payload meanwhile.
     const copy = { name, payload: copyData(message.payload) }
-    return claim.then(() => this.#askWithOptions(copy, timeoutMs, cause, options))
+    return claim.then(() =>
+      keyedCall.make(change, () => this.#askWithOptions(copy, timeoutMs, cause, options)),
+    )
   }
 
   /** A repeated command or step must not tell an entity again, so its tell travels as an ask with a key. */

@@ -13,7 +13,8 @@ import {
   nextCompensation,
   stuckCompensations,
   uncertainStep,
-  effectsInTheWay, hasEffects,
+  effectsInTheWay,
+  hasEffects,
 } from './replay/compensation.ts'
 import {
   askMoved,
@@ -256,8 +257,10 @@ export class RunDriver {
   #continue(input: unknown, execution: Execution): false {
     const { log, steps, replayer } = this
     log.record('continued', {
-...(hasEffects(log.history, execution) && { hasEarlierEffects: true }),
-input: log.copy(input), runId: secretId(localRef(this.#self.ref).host.random) })
+      ...(hasEffects(log.history, execution) && { hasEarlierEffects: true }),
+      input: log.copy(input),
+      runId: secretId(localRef(this.#self.ref).host.random),
+    })
     log.afterCommit(() => steps.cancelAll())
     replayer.discard()
     this.#hasContinued = true

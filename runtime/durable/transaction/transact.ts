@@ -73,12 +73,15 @@ async function transact(
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
-  const claim =
-    cause === undefined ? contextErrand()?.keyedCall?.before({ paths, name: stepName }) : undefined
+  const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
+  const change = { paths, name: stepName }
+  const claim = keyedCall?.before(change)
   if (claim !== undefined) await claim
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {
-    const running = retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt()
+    const run = (): Promise<unknown> =>
+      retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt()
+    const running = keyedCall === undefined ? run() : keyedCall.make(change, run)
     const result = await (acted === undefined ? running : reportingEffect(running, acted))
     operation.end()
     return result

@@ -1,6 +1,6 @@
 // A repeat with the same key changes nothing more, or it is refused. It never reports an effect that did not happen.
 import { describe, expect, test } from 'vitest'
-import { defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
+import { Fault, defineApp, defineCommand, defineEntity, defineWorkflow, param } from 'troupe'
 import { oneNode } from './store.ts'
 
 const weekMs = 7 * 86_400_000
@@ -140,6 +140,47 @@ test('a repeated command makes the changes that its first attempt did not reach,
   expect(journal.tip).toBe(tip)
   for (reached of [2, 4, 4]) await node.apps.call('bill spread', {}, { idempotencyKey: 'k' })
   expect(await total(node)).toBe(4)
+})
+
+const world = { isEmpty: true }
+const wallet: any = defineEntity('wallet', {
+  state: () => ({ taken: 0 }),
+  readOnly: ['taken'],
+  on: {
+    take: ({ state }) => {
+      if (world.isEmpty) throw new Fault('wallet-empty', 'The wallet is empty')
+      state.taken++
+    },
+    taken: ({ state }) => state.taken,
+  },
+})
+const bill = (node, refusal) =>
+  node
+    .entity(purse, 'ada')
+    .ask('add', 5)
+    .then(() => refusal.code)
+const take = (node) => node.entity(wallet, 'ada').ask('take')
+const turns = {
+  'a refused ask': (node) => take(node).catch((refusal) => bill(node, refusal)),
+  'a refused transaction': (node) =>
+    node
+      .transact([node.entity(wallet, 'ada')], (one) => one.ask('take'))
+      .catch((refusal) => bill(node, refusal)),
+  'a read': (node) => (world.isEmpty ? bill(node, {}) : take(node)),
+}
+
+test.each(Object.keys(turns))('a repeated command does not choose another change after %s', async (turn) => {
+  const run = (_, { node }: any) => turns[turn](node)
+  const choose = defineCommand({ name: 'bill choose', summary: 'Pay somehow.', role: 'user', run })
+  const { node } = await oneNode({
+    apps: [defineApp({ name: 'bills', entities: [purse, wallet], commands: [choose] })],
+  })
+  const call = () => node.apps.call('bill choose', {}, { idempotencyKey: 'k' })
+  world.isEmpty = true
+  await call()
+  world.isEmpty = false
+  expect(await call().catch(({ code }) => code)).toBe(turn === 'a read' ? 'key-reused' : 'wallet-empty')
+  expect([await total(node), await node.entity(wallet, 'ada').ask('taken')]).toEqual([5, 0])
 })
 
 test('a test node with apps refuses a type that no app lists', async () => {

@@ -124,24 +124,37 @@ const relay: any = defineWorkflow('relay', async (flow, isFirst: boolean) => {
   return flow.continueAsNew(false)
 })
 const hiddenEffects = {
-  'an ask through a ref': (flow) => flow.step('pay', ({ entity }) => entity(tally, 'bank').ask('add').then(refuse)),
+  'an ask through a ref': (flow) =>
+    flow.step('pay', ({ entity }) => entity(tally, 'bank').ask('add').then(refuse)),
   'a tell': (flow) => flow.step('pay', ({ entity }) => (entity(tally, 'bank').tell('add'), refuse())),
-  'a transaction of the node': (flow) => flow.step('pay', ({ entity, node }) => node.transact([entity(tally, 'bank')], (one) => one.ask('add')).then(refuse)),
-  'an earlier attempt': (flow) => flow.step('pay', ({ attempt }) => (attempt === 1 ? Promise.reject(endings['unknown outcome']()) : refuse())),
+  'a transaction of the node': (flow) =>
+    flow.step('pay', ({ entity, node }) =>
+      node.transact([entity(tally, 'bank')], (one) => one.ask('add')).then(refuse),
+    ),
+  'an earlier attempt': (flow) =>
+    flow.step('pay', ({ attempt }) =>
+      attempt === 1 ? Promise.reject(endings['unknown outcome']()) : refuse(),
+    ),
   'an earlier generation of a child': (flow) => flow.child(relay, 'one', true),
 }
 
-test.each(Object.keys(hiddenEffects))('a refusal after %s does not make the run undo its steps', async (how) => {
-  world.clear()
-  const withdrawal: any = defineWorkflow('withdrawal', async (flow) => {
-    await flow.step('debit', () => 1, covers.compensated('withdrawal', 'debit'))
-    await hiddenEffects[how](flow)
-  })
-  const { node } = await oneNode()
-  await node.entity(withdrawal, 'one').ask('start')
-  await node.advance(60_000)
-  expect([(await node.entity(withdrawal, 'one').ask('status')).status, undone('withdrawal')]).toEqual(['paused', []])
-})
+test.each(Object.keys(hiddenEffects))(
+  'a refusal after %s does not make the run undo its steps',
+  async (how) => {
+    world.clear()
+    const withdrawal: any = defineWorkflow('withdrawal', async (flow) => {
+      await flow.step('debit', () => 1, covers.compensated('withdrawal', 'debit'))
+      await hiddenEffects[how](flow)
+    })
+    const { node } = await oneNode()
+    await node.entity(withdrawal, 'one').ask('start')
+    await node.advance(60_000)
+    expect([(await node.entity(withdrawal, 'one').ask('status')).status, undone('withdrawal')]).toEqual([
+      'paused',
+      [],
+    ])
+  },
+)
 
 const refunds: unknown[] = []
 const refunding: any = defineWorkflow('refunding', async (flow) => {

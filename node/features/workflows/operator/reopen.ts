@@ -27,7 +27,8 @@ export function retryOf(history: History, path: string, nowMs: number): HistoryE
     return { status: 'compensating', steps: failed.map((step) => reopened(step, nowMs)), fault: reason }
   }
   const undone = steps.values().find(({ kind }) => kind === 'compensation')
-  if (undone?.status === 'cancelled') throw retryConflict(path, `it was ended while it undid its step "${undone.name}"`)
+  if (undone?.status === 'cancelled')
+    throw retryConflict(path, `it was ended while it undid its step "${undone.name}"`)
   if (undone !== undefined) throw retryConflict(path, `its step "${undone.name}" was compensated`)
   // Unless it was cancelled, the function failed on the last outcome that it saw. It has not seen the later ones.
   const seen = abort.isCancelled ? abort.visible : Math.max(0, abort.visible - 1)

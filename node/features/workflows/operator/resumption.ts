@@ -57,9 +57,13 @@ export class Resumption {
   async #supply(result: unknown): Promise<void> {
     const [phase, log] = [this.#phase, this.#log]
     if (phase.kind === 'undo-failing')
-      throw new Fault('retry-conflict', `Cannot resume "${this.#self.path}" with a result: the undoing of "${phase.step.name}" fails`, {
-        hint: 'Send { correctedResult } to try again with that result of the step, or { undone: true } once you have undone it by hand.',
-      })
+      throw new Fault(
+        'retry-conflict',
+        `Cannot resume "${this.#self.path}" with a result: the undoing of "${phase.step.name}" fails`,
+        {
+          hint: 'Send { correctedResult } to try again with that result of the step, or { undone: true } once you have undone it by hand.',
+        },
+      )
     if (phase.kind !== 'needs-outcome') {
       const step = 'step' in phase ? phase.step : undefined
       if (step === undefined)

@@ -186,7 +186,8 @@ function faultForParent(history: History, execution: Execution): FaultRecord | u
   if (fault === undefined) return undefined
   const hasLastingStep =
     metadata?.[parentMetadata] !== undefined &&
-    (history.hasEarlierEffects === true || lastingStep(history, execution) !== undefined ||
+    (history.hasEarlierEffects === true ||
+      lastingStep(history, execution) !== undefined ||
       (rulesOf(history).pausesBehindEffects && lastingEffects(history, execution).length > 0))
   if (hasLastingStep === (fault.details?.['hasLastingStep'] === true)) return fault
   return { ...fault, details: { ...fault.details, hasLastingStep } }

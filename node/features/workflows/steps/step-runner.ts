@@ -196,7 +196,12 @@ export class StepRunner {
         continue
       }
       const hasActed = attempt.hasActed === true && this.#keepsDoubt(request)
-      const ended = { ...step, dueMs: undefined, ticket: undefined, ...(hasActed && { mayHaveActed: true as const }) }
+      const ended = {
+        ...step,
+        dueMs: undefined,
+        ticket: undefined,
+        ...(hasActed && { mayHaveActed: true as const }),
+      }
       const run = {
         path: this.#self.path,
         nowMs: this.#self.now(),
@@ -471,7 +476,8 @@ export class StepRunner {
             step: name,
             usedFlow,
             nextKey: derivedKeys(idempotencyKey),
-            keyUsed, acted,
+            keyUsed,
+            acted,
           },
           () => withMetadata(metadata, () => task(signal)),
         ),
@@ -489,7 +495,9 @@ export class StepRunner {
 
   #mayHaveActed(request: StepRequest, previous: StepRecord | undefined): boolean {
     if (previous === undefined || !this.#keepsDoubt(request)) return false
-    return previous.mayHaveActed === true || previous.status === 'running' || previous.fault?.outcome === 'unknown'
+    return (
+      previous.mayHaveActed === true || previous.status === 'running' || previous.fault?.outcome === 'unknown'
+    )
   }
 
   /** An ask whose payload cannot be stored fails, or succeeds, by itself. */
