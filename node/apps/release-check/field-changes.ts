@@ -32,9 +32,7 @@ export class FieldChanges {
   /** @param previous the defaults of the release that has last run, if it has noted them */
   *take(id: string, replay: Replay, initial: unknown, previous: Defaults | undefined): Generator<Problem> {
     const { state, conversion, addedFields, lacksFields } = replay
-    // Events rebuild a field, unless they were deleted.
-    const gained = this.#definition.keepsState || lacksFields ? addedFields : []
-    for (const field of gained) {
+    for (const field of addedFields) {
       const before = previous?.get(field) ?? null
       if (before !== null && before !== this.#defaults.get(field) && this.#defaults.has(field))
         yield {
@@ -44,6 +42,8 @@ export class FieldChanges {
     }
     // A state that starts as an empty object is a dictionary.
     if (!isPlainObject(initial) || !isPlainObject(state) || Object.keys(initial).length === 0) return
+    // Events rebuild a field, unless they were deleted.
+    const gained = this.#definition.keepsState || lacksFields ? addedFields : []
     // An upgrade is the author's word on the new shape.
     const [added] = conversion === 'upgraded' ? [] : gained
     if (added !== undefined) this.#gainers++
