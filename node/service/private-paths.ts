@@ -1,4 +1,6 @@
 // Lists the files and folders of a service that no visitor may get: its data, its keys and its configuration.
+import { existsSync, realpathSync } from 'node:fs'
+import { parseArgs } from 'node:util'
 import { isRecord } from '../../runtime/base/predicates.ts'
 import type { ServiceOptions } from './service-options.ts'
 
@@ -16,12 +18,23 @@ export function noteConfigurationFile(file: string): void {
 export function privatePathsOf(options: ServiceOptions): string[] {
   const { data, journal, cluster, store, backup, http, config } = options
   const folders = [data, journal, cluster?.folder, backup?.to].filter((path) => path !== undefined)
-  return [
+  const paths = [
     ...folders,
     ...[cluster, store, backup, http, config].flatMap(secretFilesIn),
     ...configurationFiles,
+    ...nodeVariableFiles(),
     ...conventional,
   ]
+  // A link may be pointed elsewhere while the service still uses what it has read.
+  return [...paths, ...paths.filter((path) => existsSync(path)).map((path) => realpathSync(path))]
+}
+
+/** Those that Node.js itself has read. */
+function nodeVariableFiles(): string[] {
+  const file = { type: 'string', multiple: true } as const
+  const options = { 'env-file': file, 'env-file-if-exists': file }
+  const { values } = parseArgs({ args: process.execArgv, options, strict: false })
+  return Object.keys(options).flatMap((name) => [values[name] ?? []].flat().map(String))
 }
 
 function secretFilesIn(settings: unknown): string[] {

@@ -6,6 +6,7 @@ import { pause } from '../../runtime/time/pause.ts'
 import { voterIdOf } from '../../node/cluster/consensus/voter-id.ts'
 import { allFaults, faultNamed } from '../chaos/faults/catalogue.ts'
 import { victimsOf } from '../chaos/faults/chaos-fault.ts'
+import { appRoots } from '../testing/app/app-actors.ts'
 import { checkKnown, faultImpossible } from './environment.ts'
 import { simulatedFaults } from './simulated-faults.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
@@ -58,6 +59,7 @@ export interface Experiment {
   readonly environment: Environment
   readonly steadyStates: readonly SteadyState[]
   readonly random: Random
+  readonly mode: Mode
   say(text: string): void
 }
 
@@ -81,6 +83,9 @@ export async function runFault(
     await pause(environment.clock, hasActed ? Math.max(0, untilMs - environment.clock.now()) : lastsMs)
     await undo?.()
   }
+  if (name === 'tour' && experiment.mode === 'sim')
+    say('simulated nodes share their module variables; use --mode local to find data that is kept in one')
+  const roots = appRoots(environment.node)
   const disrupting = disrupt()
   const measuring = Promise.all(
     steadyStates.map(async (steady) => ({ steady, result: await steady.measure(disrupting) })),
@@ -92,7 +97,27 @@ export async function runFault(
   const outages = measured.map(({ steady, result }) => [steady.what, Math.round(result.outageMs)] as const)
   say(`${label} has ended${outages.map(([what, ms]) => `; longest outage of "${what}": ${ms} ms`).join('')}`)
   for (const { steady, result } of measured) judge(steady, result, `during ${label}`)
+  if (name === 'tour') await judgeTour(experiment, roots, victims)
   return { victims, outagesMs: Object.fromEntries(outages) }
+}
+
+/** A tour that has moved nothing must not look like one that the actors have survived. */
+async function judgeTour(
+  { environment: { node }, say }: Experiment,
+  before: ReturnType<typeof appRoots>,
+  nodes: readonly string[],
+): Promise<void> {
+  const stayed = appRoots(node).filter(({ path, epoch }) =>
+    before.some((root) => root.path === path && root.epoch === epoch),
+  )
+  for (const { path, node: host } of stayed) {
+    try {
+      await node.apps.call('move', { actor: path, to: nodes.find((name) => name !== host) })
+    } catch (error) {
+      if (!Fault.is(error) || error.code === 'state-unmovable') throw error
+      say(`${path} has not moved: ${error.message}`)
+    }
+  }
 }
 
 function judge(

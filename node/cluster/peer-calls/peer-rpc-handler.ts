@@ -151,7 +151,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
     this.#deps.refused(node, method)
     throw new Fault(
       'call-forbidden',
-      `Cannot do "${method}" for another node: it is of the kind "${member?.kind ?? 'unknown'}"`,
+      `Cannot do this from a node of the kind "${member?.kind ?? 'unknown'}": only a trusted node may make the call "${method}"`,
       { hint: hints[method] ?? 'Use the console of an initial or trusted node.' },
     )
   }

@@ -58,7 +58,8 @@ export function fromDayNumbers(times: readonly number[]): readonly number[] {
 }
 
 function dateMs(year: number, month: number, day: number): number {
-  const date = new Date(Date.UTC(year, month - 1, day))
+  // `Date.UTC` would add 1900 to a year below 100.
+  const date = new Date(new Date(0).setUTCFullYear(year, month - 1, day))
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date.getTime() : Number.NaN
 }
 

@@ -12,6 +12,8 @@ export interface CsvRow {
   isUnterminated?: boolean
 }
 
+type Reading = Pick<Options, 'ltrim' | 'trim' | 'relax_quotes'>
+
 /** In order of preference. A comma comes late, because it is also a decimal mark. */
 export const delimiters: readonly string[] = ['\t', ';', ',', '|']
 
@@ -23,10 +25,10 @@ export function tolerantOptions(delimiter: string): Options {
 export function parseRows(
   text: string,
   delimiter: string,
-  trimming: Pick<Options, 'ltrim' | 'trim'>,
+  options: Reading,
 ): CsvRow[] {
   const rows: CsvRow[] = []
-  forEachRow(text, delimiter, trimming, (row) => rows.push(row))
+  forEachRow(text, delimiter, options, (row) => rows.push(row))
   return rows
 }
 
@@ -34,14 +36,14 @@ export function parseRows(
 export function forEachRow(
   text: string,
   delimiter: string,
-  trimming: Pick<Options, 'ltrim' | 'trim'>,
+  options: Reading,
   visit: (row: CsvRow) => void,
 ): void {
   let last: CsvRow | undefined
   let followsBlank = false
   parse(text, {
     ...tolerantOptions(delimiter),
-    ...trimming,
+    ...options,
     on_record(cells, { lines }) {
       if (cells.some(isFilled)) visit((last = { line: lines, cells, followsBlank }))
       followsBlank = !cells.some(isFilled)

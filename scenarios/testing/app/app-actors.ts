@@ -15,18 +15,20 @@ export function isHarnessPath(path: string): boolean {
   return /^(chaos-|root-\d+-\d+$|ledger-\d+$|race-\d+$)|\/(chaos-[\w-]+|node)\$/.test(path)
 }
 
+export function appRoots(node: Node): { readonly path: string; readonly node: string; readonly epoch: number }[] {
+  const isPerNode = perNodeMatcher(node.definitions)
+  return [...(node.cluster?.facts.homes() ?? [])]
+    .filter((home) => !isPerNode(home) && !isHarnessPath(home.top))
+    .map(({ top, node: host, epoch }) => ({ path: top, node: host, epoch }))
+}
+
 /** The app's named roots, and one running entity of each shard that has any. */
 async function appActors(node: Node): Promise<{ readonly path: string; readonly node: string }[]> {
-  const isPerNode = perNodeMatcher(node.definitions)
-  const homes = [...(node.cluster?.facts.homes() ?? [])]
-  const roots = homes
-    .filter((home) => !isPerNode(home))
-    .map(({ top, node: host }) => ({ path: top, node: host }))
   const { actors } = await node.apps.call<Listed>('ls', { limit: listedActors })
   const entities = actors
     .filter(({ path }) => !isHarnessPath(path) && node.entityManager.register.find(path) !== undefined)
     .map(({ path, node: host = node.name }) => [shardOf(path), { path, node: host }] as const)
-  return [...roots.filter(({ path }) => !isHarnessPath(path)), ...new Map(entities).values()]
+  return [...appRoots(node), ...new Map(entities).values()]
 }
 
 /** Moves each root and shard on to the next node, again and again. An actor that cannot move is left alone. */

@@ -37,6 +37,11 @@ test.each([
       run: async (_, context) => void (await use(context)),
     }),
     defineRead({
+      name: `${name} filtering`,
+      role,
+      run: async (_, context) => (await use(context), [].filter((id) => id === context.caller.id)),
+    }),
+    defineRead({
       name: `${name} careful`,
       role,
       run: async (_, context) => (await use(context), context.caller.id),

@@ -104,6 +104,10 @@ test.each([
   ['id,credit\na,1,5\n', /line 2.*without a column/],
   ['id,credit\na,1\nb,2\nTotal,3\n', /line 4.*total/],
   ['id,credit\na,1\n```\n', /line 3.*note/],
+  ['id,fullName,credit\na,A,1\nSubtotal,,1\nb,B,2\n', /line 3.*total/],
+  ['id,fullName,credit\na,"Ann,1\nb,Bob,2\nc,"Cy",3\n', /line 2.*not closed/],
+  ['id,since\na,26-02-13\n', /four digits/],
+  ['id,since\na,13/02/55 10:00 +0100\n', /four digits/],
   ['id,since\na,46023\n', /no date/],
   ['id,note\na,17\n', /"columns"/],
   ['id,tags\na,x y\n', /no list/],
@@ -113,4 +117,11 @@ test.each([
   [Buffer.from('id,fullName\na,Müller\n', 'latin1'), /UTF-8/],
 ])('refuses %j', async (text, problem) => {
   await expect(read(text)).rejects.toThrow(problem)
+})
+
+test('keeps an early year, a quote inside a value, and a name that begins like a total', async () => {
+  expect(await read('id,fullName,since\nTotal Energies,,\na,5" pipe,0001-01-01\n')).toEqual([
+    ['Total Energies', { fullName: '' }],
+    ['a', { fullName: '5" pipe', since: new Date('0001-01-01') }],
+  ])
 })

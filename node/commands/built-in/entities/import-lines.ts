@@ -87,7 +87,7 @@ export class ImportLines {
     const written = fromExactJson(state, (to) => refAt(this.#host, to))
     const initial = entity.fresh()
     // The lines of `export` have a version, and may lack a field that a later release has added.
-    if (!('version' in given)) checkSpelling(written, initial)
+    if (!('version' in given)) checkSpelling(written, initial, definition.spec.columns)
     const data = currentState(entity, { version, data: written, removed: removed.map(String) })
     if (isPlainObject(initial)) {
       if (!isPlainObject(data)) throw new TypeError('"state" is not an object')
@@ -159,9 +159,10 @@ export class ImportLines {
 }
 
 /** A state may have optional fields and may lack fields, but both at once are probably a misspelling. */
-function checkSpelling(state: unknown, initial: unknown): void {
+function checkSpelling(state: unknown, initial: unknown, columns: object = {}): void {
   const [given, known] = [new Set(fieldsOf(state)), new Set(fieldsOf(initial))]
-  const [[unknown], [missing]] = [given.difference(known), known.difference(given)]
+  const undeclared = given.difference(known).difference(new Set(Object.keys(columns)))
+  const [[unknown], [missing]] = [undeclared, known.difference(given)]
   if (unknown !== undefined && missing !== undefined)
     throw new TypeError(
       `it has "${unknown}", which state() lacks, and lacks "${missing}"; correct the name, or give both`,

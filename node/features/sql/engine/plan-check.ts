@@ -64,13 +64,15 @@ export function checkPlan(plan: unknown, casts: WrittenCasts, advice: readonly C
     if (isJson(operand) && !isJson(cast)) {
       const isWritten = (isToText ? casts.selected : casts.all).has(location)
       if (!isWritten && !readsJson(parent)) refuse('computes with', operand)
+      // A stored date has a tag, which a cast does not understand.
+      if (/^(TIME|DATE)/.test(String(typeOf(cast)['id']))) refuse('takes a time from', operand)
     } else if (isToText && !isJson(cast) && typeOf(operand)['id'] === 'DOUBLE' && !casts.all.has(location)) {
-      const column = advice.find((one) => one.column === aliasOf(operand) && !one.isDeclared)
-      if (column?.kind === 'number')
+      const column = adviceOn(operand, 'number').find(({ isDeclared }) => !isDeclared)
+      if (column !== undefined)
         throw new EngineError(
           'invalid',
           `it uses "${column.column}" as text, and a double such as 7 would become "7.0"`,
-          `If it is always whole, declare it: ${column.line}. Otherwise, use format() or a cast.`,
+          `If it is always whole, declare it: ${column.line}. Otherwise, use format(), or cast it to an integer.`,
         )
     }
   }
@@ -88,6 +90,7 @@ export function checkPlan(plan: unknown, casts: WrittenCasts, advice: readonly C
     }
     for (const [at, operand] of operands.entries()) {
       if (!isJson(operand)) continue
+      if (name === 'json_value') refuse('calls json_value on', operand)
       if (node['aggregate_type'] === 'DISTINCT' || node['distinct'] === true) refuse('compares', operand)
       if (readsJson(node) || passing.has(name) || (choosing.test(name) && at === 0)) continue
       if (!nullTests.has(name)) refuse('computes with', operand)

@@ -121,6 +121,11 @@ const valueQuestions: Question[] = [
     ['string', 'integer', 'bigint'],
   ],
   [
+    "select 'INV-' || max(@) as v from thing",
+    (rows) => [present(rows).length === 0 ? null : `INV-${Math.max(...present(rows).map(({ value }) => value))}`],
+    ['integer'],
+  ],
+  [
     'select coalesce(sum(@), 0)::double as v from thing',
     (rows) => [present(rows).reduce((sum, { value }) => sum + value, 0)],
     ['number', 'integer'],

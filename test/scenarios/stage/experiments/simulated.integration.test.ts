@@ -51,3 +51,14 @@ test.each(Object.keys(simulatedFaults))('a stored sum outlasts %s', async (fault
   const loaded = { ...(await findScenario(url.pathname)), nodes: 4, faults: [fault], play }
   expect(await runScenario(loaded, order)).toMatchObject({ isKept: true })
 })
+
+test('a tour fails if a state cannot move', async () => {
+  const { stuck } = await import('./till.ts')
+  const play = async (stage) => {
+    await stage.node.spawn(stuck, { name: 'stuck', place: { node: 'n1' } })
+    await stage.fault('tour', { lastsMs: 500 })
+    return 'the sum is kept'
+  }
+  const loaded = { ...(await findScenario(url.pathname)), play }
+  await expect(runScenario(loaded, order)).rejects.toMatchObject({ code: 'state-unmovable' })
+})

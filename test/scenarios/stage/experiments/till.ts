@@ -15,6 +15,8 @@ export const till = defineActor('till', {
   },
 })
 
+export const stuck = defineActor('stuck', { state: () => ({ round: Math.round }), on: {} })
+
 export const experiment = defineScenario({
   summary: 'A till keeps its sum through a tour and a partition.',
   nodes: 2,

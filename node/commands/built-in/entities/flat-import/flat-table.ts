@@ -90,10 +90,12 @@ function readCsv(text: string, key: string): FlatTable {
       return `has a value without a column; quote a value that contains "${delimiter}"`
     if (isNoteRow(row.cells, width) || (width > 1 && row.cells.length === 1))
       return 'seems to be a note, and no record'
-    const label = row === rows.at(-1) ? totalLabel(row.cells) : undefined
-    return label === undefined
-      ? problems.get(row)
-      : `seems to be a total ("${label}"); delete it, or move it up if it is a record`
+    const label = totalLabel(row.cells)
+    // Above the last row, a name such as "Total Energies" is more likely than a sum.
+    const isBare = /^(grand )?\S+$/i.test(label ?? '') && row.cells.filter(isFilled).length < width
+    return label !== undefined && (isBare || row === rows.at(-1))
+      ? `seems to be a total ("${label}"); delete it, or import it as JSON if it is a record`
+      : problems.get(row)
   }
   for (const row of rows) {
     const problem = problemOf(row)
@@ -142,11 +144,23 @@ function rowsOf(
 ): CsvRow[] {
   const body = text.replace(new RegExp(`^(?:[^\\r\\n]*(?:\\r\\n?|\\n)){${skipped}}`), '\n'.repeat(skipped))
   try {
-    return parseRows(body, delimiter, { trim: isPadded })
-  } catch (error) {
-    throw fileRefused(
-      describeThrown(error).message,
-      'Close each quoted value, and double the quotes inside it.',
-    )
+    return parseRows(body, delimiter, { trim: isPadded, relax_quotes: false })
+  } catch {
+    return rowsWithStrayQuotes(body, delimiter, isPadded)
   }
+}
+
+/** A quote inside a value, as in `5" pipe`, is text. One that is not closed on its line would swallow records. */
+function rowsWithStrayQuotes(body: string, delimiter: string, trim: boolean): CsvRow[] {
+  const hint = 'Close each quoted value, and double the quotes inside it.'
+  let rows: CsvRow[]
+  try {
+    rows = parseRows(body, delimiter, { trim })
+  } catch (error) {
+    throw fileRefused(describeThrown(error).message, hint)
+  }
+  const open = rows.find(({ cells }) => cells.some((cell) => /^".*[\r\n]/.test(cell)))
+  if (open === undefined) return rows
+  const breaks = open.cells.join('').match(/\r\n?|\n/g)?.length ?? 0
+  throw fileRefused('it has a quote that is not closed', hint, open.line - breaks)
 }

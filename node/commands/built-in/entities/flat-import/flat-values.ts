@@ -114,7 +114,10 @@ function plainValue(text: string, kind: ColumnKind, { mark, order }: Notation): 
   if (kind === 'date') {
     // A bare number could count seconds, milliseconds or a spreadsheet's days.
     const ms = /^[\d.,]+(e\+?\d+)?$/i.test(text) && !/\..*\./.test(text) ? NaN : parseTime(text, order)
-    return Number.isNaN(ms) ? refuse() : new Date(Math.round(ms))
+    if (Number.isNaN(ms)) refuse()
+    const day = text.replace(/\d\d?:[\d:.,]+\s*([+-]\d{4})?/, '')
+    if (!/\d{4}/.test(day)) throw new TypeError('needs a year of four digits')
+    return new Date(Math.round(ms))
   }
   if (kind === 'bigint' && /^-?\d+$/.test(text)) return BigInt(text)
   // A unit changes the value, or differs between rows.
