@@ -114,10 +114,9 @@ function plainValue(text: string, kind: ColumnKind, { mark, order }: Notation): 
   if (kind === 'date') {
     // A bare number could count seconds, milliseconds or a spreadsheet's days.
     const ms = /^[\d.,]+(e\+?\d+)?$/i.test(text) && !/\..*\./.test(text) ? NaN : parseTime(text, order)
-    if (Number.isNaN(ms)) refuse()
     const day = text.replace(/\d\d?:[\d:.,]+\s*([+-]\d{4})?/, '')
-    if (!/\d{4}/.test(day)) throw new TypeError('needs a year of four digits')
-    return new Date(Math.round(ms))
+    if (!/\d{4}/.test(day)) throw new TypeError('is no date with a year of four digits')
+    return Number.isNaN(ms) ? refuse() : new Date(Math.round(ms))
   }
   if (kind === 'bigint' && /^-?\d+$/.test(text)) return BigInt(text)
   // A unit changes the value, or differs between rows.
