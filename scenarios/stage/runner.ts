@@ -113,7 +113,10 @@ async function injectorFor(
   const { checkFaults, runFault } = await import('./experiment.ts')
   checkFaults(mode, loaded, count)
   const random = seededRandom(seed).fork('faults')
-  return { faults, run: (experiment, name, options) => runFault({ ...experiment, random, mode }, name, options) }
+  return {
+    faults,
+    run: (experiment, name, options) => runFault({ ...experiment, random, mode }, name, options),
+  }
 }
 
 function countOf({ name, nodes = 0 }: LoadedScenario, asked: number = nodes): number {

@@ -25,7 +25,11 @@ export interface SaidLine {
 /** Present if the scenario declares `faults`. @internal */
 export interface FaultInjector {
   readonly faults: readonly string[]
-  run(experiment: Omit<Experiment, 'random' | 'mode'>, name: string, options: FaultOptions): Promise<FaultReport>
+  run(
+    experiment: Omit<Experiment, 'random' | 'mode'>,
+    name: string,
+    options: FaultOptions,
+  ): Promise<FaultReport>
 }
 
 export class Stage {

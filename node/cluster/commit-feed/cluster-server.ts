@@ -29,9 +29,13 @@ export interface Changes {
 /** Records for a prefix of the requested actors. An empty list means that the actor has no more. */
 export type ActorRecords = readonly (readonly JournalRecord[])[]
 
-export type EventsRequest =
+export type EventsRequest = (
   | { readonly cursor: ScanCursor | null }
-  | { readonly read: readonly ActorSeq[]; readonly isLive?: boolean | undefined }
+  | { readonly read: readonly ActorSeq[] }
+) & {
+  /** The reader will poll again, so the node keeps its recent commits. */
+  readonly isLive?: boolean | undefined
+}
 
 /** Answers `{ cursor }` with `Changes`, and `{ read }` with `ActorRecords`. */
 export const eventsCall: PeerCall<EventsRequest, Changes | ActorRecords> = definePeerCall('events', {
@@ -41,7 +45,7 @@ export const eventsCall: PeerCall<EventsRequest, Changes | ActorRecords> = defin
 
 function parseEventsRequest(input: unknown): EventsRequest | undefined {
   const { cursor, read, isLive } = Object(input) as Record<string, unknown>
-  if (cursor === null || isCursor(cursor)) return { cursor }
+  if (cursor === null || isCursor(cursor)) return { cursor, isLive: isLive === true }
   if (!Array.isArray(read) || read.length > eventActorsMax || !read.every(isActorSeq)) return undefined
   return { read, isLive: isLive === true }
 }
@@ -52,9 +56,9 @@ export function serveEvents(
   request: EventsRequest,
   clock?: Clock,
 ): Promise<Changes | ActorRecords> {
+  const recent = request.isLive === true && journal && clock ? RecentCommits.of(journal, clock) : undefined
   if ('cursor' in request) return listChanges(journal, request.cursor)
-  const { read, isLive } = request
-  const recent = isLive === true && journal && clock ? RecentCommits.of(journal, clock) : undefined
+  const { read } = request
   return journal === undefined
     ? Promise.resolve(read.map(() => []))
     : readAfter(journal, cluster, read, recent)

@@ -22,11 +22,7 @@ export function tolerantOptions(delimiter: string): Options {
 }
 
 /** The rows that have content. Throws a `CsvError`. */
-export function parseRows(
-  text: string,
-  delimiter: string,
-  options: Reading,
-): CsvRow[] {
+export function parseRows(text: string, delimiter: string, options: Reading): CsvRow[] {
   const rows: CsvRow[] = []
   forEachRow(text, delimiter, options, (row) => rows.push(row))
   return rows

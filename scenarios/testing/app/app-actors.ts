@@ -15,7 +15,9 @@ export function isHarnessPath(path: string): boolean {
   return /^(chaos-|root-\d+-\d+$|ledger-\d+$|race-\d+$)|\/(chaos-[\w-]+|node)\$/.test(path)
 }
 
-export function appRoots(node: Node): { readonly path: string; readonly node: string; readonly epoch: number }[] {
+export function appRoots(
+  node: Node,
+): { readonly path: string; readonly node: string; readonly epoch: number }[] {
   const isPerNode = perNodeMatcher(node.definitions)
   return [...(node.cluster?.facts.homes() ?? [])]
     .filter((home) => !isPerNode(home) && !isHarnessPath(home.top))

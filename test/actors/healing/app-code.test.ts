@@ -41,17 +41,21 @@ const outages: Record<string, Setup> = {
     const shop = defineWorkflow('shop', (flow) =>
       flow.step('charge', charge, { retry: { attemptsMax: 1_000 } }),
     )
+    node.entities(shop)
     return (key) => node.entity(shop, key).ask('start')
   },
   async 'The queue is blocked'(node, isBad) {
     const queue = defineQueue('mail', { concurrency: 1 })
+    node.entities(queue)
     const shop = defineWorkflow('shop', (flow) =>
       flow.step('send', () => (isBad() ? new Promise(() => {}) : undefined), { queue }),
     )
+    node.entities(shop)
     return (key) => node.entity(shop, key).ask('start')
   },
   async 'requests to shop fail with handler-failed'(node, isBad) {
     const shop = entity({ on: { go: () => bugIf(isBad()) } })
+    node.entities(shop)
     return (key) =>
       node.transact([node.entity(shop, key), node.entity(shop, 'other')], (one: any) => one.ask('go'))
   },
@@ -62,6 +66,7 @@ const outages: Record<string, Setup> = {
         due: () => bugIf(isBad()),
       },
     })
+    node.entities(shop)
     return (key) => node.entity(shop, key).ask('go')
   },
   async 'cannot be indexed'(node, isBad) {
@@ -78,6 +83,7 @@ const outages: Record<string, Setup> = {
   async 'mailbox-full'(node, isBad) {
     const slow = () => new Promise((resolve) => node.clock.alarm(node.clock.now() + 200, resolve))
     const shop = entity({ on: { go: () => (isBad() ? slow() : undefined) } })
+    node.entities(shop)
     return () => Promise.allSettled(Array.from({ length: 30 }, () => node.entity(shop, 'one').ask('go')))
   },
 }

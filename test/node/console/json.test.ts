@@ -68,6 +68,9 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   import: ['import note items --dry-run', { entities: 1, isDryRun: true }],
   migrate: ['migrate report', { entities: 1, converted: 0 }],
   'schedule ls': ['schedule ls', { lines: [{ path: 'report/a' }] }],
+  'schedule run': ['schedule run report/a', {}],
+  'schedule pause': ['schedule pause report/a', {}],
+  'schedule resume': ['schedule resume report/a', {}],
   load: [
     `load ${new URL('../../../scenarios/stories/hello/greeter.ts', import.meta.url).pathname}`,
     { definitions: ['greeter'] },
@@ -124,7 +127,7 @@ async function openBusyHarness(command: string): Promise<TestConsole> {
     const order = defineWorkflow('order', (flow) => flow.waitFor('review'))
     await harness.node.entity(order, 'a').ask('start')
   }
-  if (['schedule ls', 'export', 'migrate'].includes(command))
+  if (/^(schedule |export$|migrate$)/.test(command))
     await harness.node
       .entity(defineCron('report', { run() {} }), 'a')
       .ask('schedule', { pattern: '0 6 * * *' })

@@ -1,6 +1,7 @@
 // The quick path for stored states against the slow path, which earlier releases used for the same values.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { checkStorable } from '../../../runtime/durable/state/storable.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { tagCollections } from '../../../transports/codec/tag-collections.ts'
 
@@ -31,6 +32,8 @@ const dictionary = fc.dictionary(fc.string(), fc.oneof(fc.integer(), fc.date()),
 function outcome(method, value) {
   const encoder = new Encoder({ isWhole: true })
   try {
+    // The journal checks a state before it takes the quick path.
+    if (method === 'admitState') checkStorable(value, 'store', { name: '$' })
     return Buffer.from(encoder.encode([encoder[method](value, 'store')], 1).bytes).toString('hex')
   } catch (error) {
     return error.message

@@ -35,7 +35,7 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
     [{}, all],
     [top, all],
   ],
-  trace: [[actor, home]],
+  trace: [[actor, main]],
   top: [
     [{ limit: 10 }, all],
     [top, home],
@@ -107,6 +107,9 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   sql: [[{}, main]],
   migrate: [[{ type: 'a' }, main]],
   'schedule ls': [[{}, main]],
+  'schedule run': [[{}, main]],
+  'schedule pause': [[{}, main]],
+  'schedule resume': [[{}, main]],
   load: [[{}, main]],
 }
 

@@ -122,7 +122,9 @@ const valueQuestions: Question[] = [
   ],
   [
     "select 'INV-' || max(@) as v from thing",
-    (rows) => [present(rows).length === 0 ? null : `INV-${Math.max(...present(rows).map(({ value }) => value))}`],
+    (rows) => [
+      present(rows).length === 0 ? null : `INV-${Math.max(...present(rows).map(({ value }) => value))}`,
+    ],
     ['integer'],
   ],
   [
