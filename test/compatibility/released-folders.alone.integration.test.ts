@@ -66,7 +66,7 @@ test.each(variations(releases))(
     await cluster.startAll('a', 'b', 'c')
     await cluster.expectNoLoss('c')
     const a = cluster.nodes.get('a')!
-    expect(await a.call('level')).toBe(9)
+    expect(await a.call('level')).toBe(10)
     expect(await a.call('transfer')).toEqual([-5, 5])
     expect(await a.call('drain', 'c')).toBe('draining')
     expect(await a.call('transfer')).toEqual([-10, 10])
