@@ -50,7 +50,7 @@ function labelsIn(file: SourceFile, at: Syntax): string[] {
     if (file.sourceOf(one['key']) === 'labels') return keysOf(childrenOf(one, 'value')[0])
     if (file.sourceOf(one['callee']) !== 'labelled') return []
     const [label, , others] = childrenOf(one, 'arguments')
-    return [...keysOf(others), literalOf(label) ?? '']
+    return keysOf(others).concat(literalOf(label) ?? '')
   })
   return [...own, ...constants.flatMap((one) => labelsIn(file, one))].filter((label) => label !== '')
 }
