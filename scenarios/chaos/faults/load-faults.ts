@@ -37,7 +37,7 @@ export const loadFaults: readonly ChaosFault[] = [
   {
     ...load,
     name: 'flood',
-    tells: 'sends a burst of 20,000 messages to each built-in root',
+    tells: "sends a burst of 20,000 messages to each built-in root, and none to an app's actors",
     lastsMs: [500, 2_000],
     begin: injectOnTarget(({ cluster }) =>
       cluster.roots.map((root) => ({ do: 'flood', root, count: 20_000 })),

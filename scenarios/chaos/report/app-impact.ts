@@ -35,10 +35,11 @@ export function appImpactOf(log: RunLog, { number, fault, metWork }: ImpactStep)
   }
   const moves = fault === 'tour' ? made('app-moves') : 0
   const kills = fault === 'poison' ? made('app-kills') : 0
-  const isDirect = ['tour', 'poison', 'flood'].includes(fault)
+  // These faults are aimed at actors, so it does not count that the app was busy beside them.
+  const metApp = metWork === true && !['tour', 'poison', 'flood'].includes(fault)
   const [crashes, lost] = [count('app-crash') + kills, count('app-lost')]
   return {
-    isReached: isDirect ? moves + kills > 0 : metWork === true || crashes + lost > 0,
+    isReached: metApp || moves + crashes + lost > 0,
     crashes,
     moves,
     lost,

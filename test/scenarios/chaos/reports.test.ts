@@ -1,5 +1,6 @@
 // Tests the HTML, JUnit and console reports of chaos runs.
 import { expect, test } from 'vitest'
+import { appImpactOf } from '../../../scenarios/chaos/report/app-impact.ts'
 import { blackoutsOf } from '../../../scenarios/chaos/report/blackouts.ts'
 import { holdsOf } from '../../../scenarios/chaos/report/chaos-report.ts'
 import { htmlReport } from '../../../scenarios/chaos/report/html-report.ts'
@@ -98,3 +99,24 @@ test('the JUnit report has a failure for each broken guarantee, and skips what i
 function judgedUnknown(): number {
   return report.judgements.filter(({ verdict }) => verdict.holds === 'unknown').length
 }
+
+test.each([
+  ['flood', [], false],
+  ['flood', [['app-lost', 'till add: mailbox-full']], true],
+  ['poison', [['app-kills', '0']], false],
+  ['poison', [['app-kills', '2']], true],
+  ['tour', [['app-moves', '0']], false],
+  ['tour', [['app-moves', '3']], true],
+  ['kill', [], true],
+])('says whether %s with the notes %j has reached a busy app', (fault, notes, isReached) => {
+  const lines = [
+    { type: 'fault', atMs: 0, node: 'run', number: 1, fault, phase: 'begin', on: ['n1'] },
+    ...notes.map(([kind, why]) => ({ type: 'note', atMs: 1, node: 'n1.1', kind, why })),
+  ]
+  const app = appImpactOf(lines, { number: 1, fault, metWork: true })
+  const run = { ...report, done: [{ ...step, fault, number: 1, hasBegun: true, app }] }
+  expect(htmlReport(run, log).includes('did not reach the app')).toBe(!isReached)
+  expect(runText({ ...run, holds: true, report: 'report.html' }, new Style({ env: {}, isTerminal: false })).split('\n')).toContain(
+    `${isReached ? 'reached' : 'did not reach'} the app: ${fault}`,
+  )
+})
