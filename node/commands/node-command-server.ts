@@ -6,7 +6,7 @@ import { inputOf } from './framework/input.ts'
 import { nodeEvents } from './built-in/actors/inspect/event-streams.ts'
 import { eventsProbeInput, pathsInput, talliesInput } from './admin/probes/probe-input.ts'
 import { paths } from './framework/dispatch/paths.ts'
-import { executeOnNode } from './framework/dispatch/execute-on-node.ts'
+import { answerOfNode } from './framework/dispatch/moving-roots.ts'
 import { executeStreamOnNode } from './framework/dispatch/execute-stream.ts'
 import { nodeQueries } from './query-registry.ts'
 import { nodeStats, nodeStatsName } from './admin/probes/node-stats.ts'
@@ -78,7 +78,12 @@ function onNode(node: CommandNode): CommandRunner {
       if (name === paths.name) return pathsOf(node, input, signal)
       if (name === tallies.name) return talliesOf(node, talliesInput(input), signal)
       const command = named(name, 'once')
-      return executeOnNode(node, command, checkedInput(command, input), { signal, isRemote: true })
+      return answerOfNode({
+        node,
+        command,
+        input: checkedInput(command, input),
+        context: { signal, isRemote: true },
+      })
     },
     open(name, input, signal) {
       if (name === 'news') return nodeEvents(node, eventsProbeInput(input), signal)

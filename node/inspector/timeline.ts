@@ -30,6 +30,11 @@ const markerOf: Partial<Record<TimelineEntry['kind'], (entry: TimelineEntry) => 
 /** The council's changes report these once for the cluster, and with the reason. */
 const duplicates: ReadonlySet<string> = new Set(['node-joined', 'node-lost', 'moved-away'])
 
+function isDuplicate({ kind, text }: RecentEvent): boolean {
+  // The council knows the moves between nodes, but not those between threads.
+  return duplicates.has(kind) || (kind === 'moved-here' && !text.startsWith('from thread'))
+}
+
 export class Timeline {
   readonly #node: Node
   readonly #entries = new Map<string, TimelineEntry>()
@@ -50,7 +55,7 @@ export class Timeline {
   readonly read: () => Promise<Record<string, TimelineEntry>> = shared(async () => {
     const answers = await queryNodes(this.#node, nodeRecentEvents, null)
     for (const event of answers.flatMap(({ data }) => data ?? []))
-      if (!duplicates.has(event.kind) && !this.#entries.has(event.id)) this.#entries.set(event.id, event)
+      if (!isDuplicate(event) && !this.#entries.has(event.id)) this.#entries.set(event.id, event)
     this.#addEndedMembers()
     this.#trim()
     return Object.fromEntries(this.#entries)

@@ -61,15 +61,18 @@ export class RestoredSubtree {
     )
   }
 
-  /** Resumes timers and message processing. */
-  activate(): void {
+  /**
+   * Resumes timers and message processing.
+   * @param from where the move began, such as `node a`; left out if the root only passes through this thread
+   */
+  activate(from?: string): void {
     this.show()
     if (this.#end()) return
     for (const { tick, remainingMs } of this.#ticks) tick.resumeIn(remainingMs)
     for (const [index, cell] of this.#cells.entries()) this.#startLater(cell, index)
     for (const cell of this.#cells) cell.host.supervision.resume(cell)
     for (const cell of this.#cells) cell.extrasIfAny?.durable?.start()
-    this.root.host.events.emit('moved-here', this.root)
+    this.root.host.events.emit('moved-here', this.root, from === undefined ? undefined : { from })
     unpause(this.#cells)
   }
 

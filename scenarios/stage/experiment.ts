@@ -85,7 +85,8 @@ export async function runFault(
   }
   if (name === 'tour' && experiment.mode === 'sim')
     say('simulated nodes share their module variables; use --mode local to find data that is kept in one')
-  if (name === 'flood') say("the flood goes to the harness's own actors, which only compete with the scenario's")
+  if (name === 'flood')
+    say("the flood goes to the harness's own actors, which only compete with the scenario's")
   const roots = appRoots(environment.node)
   const disrupting = disrupt()
   const measuring = Promise.all(

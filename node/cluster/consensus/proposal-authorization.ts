@@ -3,6 +3,7 @@ import { isFence } from '../../../runtime/cluster/state/cluster-version.ts'
 import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
 import { decodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
 import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
+import { isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { voterIdOf } from './voter-id.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -119,12 +120,15 @@ export function isTrustedKind(kind: NodeKind | undefined): boolean {
   return kind !== undefined && isTrusted({ kind })
 }
 
-/** An untrusted node's roots must not fail over unless their definition has `moves: 'anywhere'`. */
+/**
+ * An untrusted node's roots must not fail over unless their definition has `moves: 'anywhere'`. An unmarked claim would
+ * let the node choose its root's thread on a trusted node, and on PostgreSQL read the records of any stopped root.
+ */
 function isSafeUntrustedClaim(
   { goesAnywhere }: ProposalAuthorizationDeps,
-  { onLoss, definition }: Claim,
+  { onLoss, definition, ticket }: Claim,
 ): boolean {
-  return onLoss === 'stop' || goesAnywhere(definitionName(definition))
+  return isClaimedByUntrusted({ ticket }) && (onLoss === 'stop' || goesAnywhere(definitionName(definition)))
 }
 
 /** Whether an untrusted node would acquire another node's waiting roots by reusing its name. */

@@ -14,10 +14,11 @@ import { restore } from '../../../runtime/migration/restore.ts'
 import { restoreContextOf } from '../../hosting/root-moves/move-context.ts'
 import { threadEpochs } from '../../hosting/directory/cluster-directory.ts'
 import { deserializeSubtree } from './serialized-subtree.ts'
+import { storedPlace } from '../roots/spawn-spec.ts'
 import { respawnRequestOf } from '../../hosting/directory/spawn-request.ts'
 import type { RestoredSubtree } from '../../../runtime/migration/restored-subtree.ts'
 import type { ReserveRequest, TransferRequest } from './move-protocol.ts'
-import type { Cell } from '../../../runtime/cell/cell.ts'
+import type { Landing } from './thread-handoff.ts'
 import type { CarriedAsk } from '../../hosting/root-moves/carried-asks.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Definitions } from '../../platform/modules/definitions.ts'
@@ -39,13 +40,14 @@ export interface InboundMovesDeps {
   member(): number
   isLeaving(): boolean
   failpoint?(step: MoveStep, rootPath: string): void
-  /** The root is active on the main thread and may need handing off to a worker. */
-  landed(entry: HomeEntry, root: Cell, thread: number | null): void
+  /** Activates the root on the main thread, and hands it off to a worker if it belongs there. */
+  landed(entry: HomeEntry, landing: Landing): void
 }
 
 /** Held until the source cancels or the council log decides the owner. */
 interface Reservation {
   readonly source: number
+  readonly sourceName: string
   readonly request: ReserveRequest
   /** See `CarriedWatches.expect`. */
   settleWatches?: (hasArrived: boolean) => void
@@ -78,7 +80,8 @@ export class InboundMoves {
   reserve(source: number, request: ReserveRequest): void {
     const fault = this.#validate(request) ?? this.#checkTrust(source, request.order.path, request.definitions)
     if (fault !== undefined) throw fault
-    this.#reservations.set(keyOf(source, request.id), { source, request, restored: undefined })
+    const sourceName = this.#deps.facts().member(source)?.name ?? String(source)
+    this.#reservations.set(keyOf(source, request.id), { source, sourceName, request, restored: undefined })
     this.#actors += request.actors
   }
 
@@ -143,7 +146,7 @@ export class InboundMoves {
     { arrival, ownAsks }: NonNullable<Reservation['restored']>,
     home: Home,
   ): void {
-    const { coordinator, definitions, failpoint, landed } = this.#deps
+    const { coordinator, definitions, facts, member, failpoint, landed } = this.#deps
     const { rootHost, directory } = coordinator
     const { order, thread } = reservation.request
     this.#remove(reservation)
@@ -151,20 +154,22 @@ export class InboundMoves {
     const epoch = home.epoch * threadEpochs
     // Respawns use the locally loaded version.
     const { version } = definitions.get(order.definition)
-    const entry = directory.homes.claim({ ...order, version, epoch }, 0)
+    const place = storedPlace(home, facts().member(member()))
+    const entry = directory.homes.claim({ ...order, version, epoch, place }, 0)
     entry.restart = order.options.restart ?? entry.restart
     entry.hasStarted = true
     for (const id of ownAsks) rootHost.endpoint.replies.sentTo(id, 0)
-    const begin = (): void => {
+    const activate = (from: string | undefined): void => {
       // This also delivers local messages that were waiting for a route.
       arrival.show()
       rootHost.adopt(arrival.root, entry.home)
-      arrival.activate()
+      arrival.activate(from)
       entry.settle()
       for (const path of capturedPaths(arrival.captured)) directory.watches.reobserve(path)
       failpoint?.('activated', home.top)
-      landed(entry, arrival.root, thread)
     }
+    const from = `node ${reservation.sourceName}`
+    const begin = (): void => landed(entry, { root: arrival.root, thread, from, activate })
     if (arrival.isDurable) void this.#takeRecordsOver(entry, arrival, begin)
     else begin()
   }

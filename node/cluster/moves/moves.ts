@@ -95,7 +95,7 @@ export class NodeMoves {
     this.#inbound = new InboundMoves({
       ...deps,
       facts: () => councilClient.facts,
-      landed: (entry, root, thread) => this.#handoff.handOff(entry, root, thread),
+      landed: (entry, landing) => this.#handoff.handOff(entry, landing),
     })
     this.#requests = new MoveRequests({
       ...deps,

@@ -8,6 +8,7 @@ import { serializeSubtree, sizeOf, deserializeSubtree } from './serialized-subtr
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { commitMove } from './commit.ts'
 import { moveRoot, rootEnded } from '../../hosting/root-moves/root-move.ts'
+import { moveDeadlineMsDefault } from '../../hosting/root-moves/thread/thread-moves.ts'
 import { subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import { withTimeout } from '../../../runtime/time/timeout.ts'
 import { cancelReservationCall, loadCall, reserveCall } from './move-calls.ts'
@@ -128,10 +129,14 @@ export class OutboundMoves {
     const slot = coordinator.slotOf(thread)
     if (slot === 0) return await this.#transferAndCommit(id, move)
     // On failure, return it to its worker, or else leave it on the main thread.
-    const goBack = (): Promise<unknown> => coordinator.move(rootPath, slot).catch(() => undefined)
+    const goBack = (): Promise<unknown> =>
+      coordinator.threadMoves
+        .move(rootPath, slot, { deadlineMs: moveDeadlineMsDefault, from: null })
+        .catch(() => undefined)
     const passing = coordinator.threadMoves.move(rootPath, 0, {
       deadlineMs: move.deadlineMs,
       isPassing: true,
+      from: null,
     })
     try {
       await move.tracker.unlessCancelled(passing)
@@ -154,6 +159,7 @@ export class OutboundMoves {
     const { coordinator, failpoint } = this.#deps
     const { rootHost, directory } = coordinator
     if (coordinator.threadMoves.movable(entry.top) !== entry) throw rootEnded(entry.top)
+    using _ = directory.recentMoves.begin(entry.top)
     entry.state = 'moving'
     let bytes = 0
     try {

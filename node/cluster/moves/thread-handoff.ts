@@ -1,6 +1,7 @@
 // Hands an incoming root from the main thread, which does the networking, to its worker thread.
 import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
+import { moveDeadlineMsDefault } from '../../hosting/root-moves/thread/thread-moves.ts'
 import { pauseSubtree, subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import type { Cell } from '../../../runtime/cell/cell.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -8,6 +9,17 @@ import type { HomeEntry } from '../../hosting/directory/home-table.ts'
 
 /** Handoff faults retained until the source fetches them, which a live source does immediately. */
 export const strandedKeptMax = 256
+
+/** A root that has come from another node to the main thread. */
+export interface Landing {
+  readonly root: Cell
+  /** Null selects the root's own place, or else the least loaded thread. */
+  readonly thread: number | null
+  /** Such as `node a`. */
+  readonly from: string
+  /** @param from left out if the root goes on to a worker */
+  activate(from: string | undefined): void
+}
 
 export class ThreadHandoff {
   readonly #deps: Pick<ClusterDeps, 'coordinator' | 'definitions'>
@@ -21,17 +33,19 @@ export class ThreadHandoff {
     this.#deps = deps
   }
 
-  /**
-   * Moves a newly arrived root to its thread, keeping it paused until then. @param thread null selects the root's own
-   * place, or else the least loaded thread
-   */
-  handOff({ top: rootPath, order }: HomeEntry, root: Cell, thread: number | null): void {
+  /** Activates a newly arrived root, and moves it to its thread. The root is paused until it is there. */
+  handOff({ top: rootPath, order }: HomeEntry, { root, thread, from, activate }: Landing): void {
     const { coordinator, definitions } = this.#deps
-    const definition = definitions.get(order.definition)
-    const slot = thread ?? coordinator.slotOf(coordinator.placeAgain(order, definition))
+    let slot = 0
+    try {
+      slot = thread ?? coordinator.slotOf(coordinator.placeAgain(order, definitions.get(order.definition)))
+    } finally {
+      activate(slot === 0 ? from : undefined)
+    }
     if (slot === 0) return
     pauseSubtree(root)
-    const handoff = coordinator.move(rootPath, slot, undefined, thread === null).then(
+    const options = { deadlineMs: moveDeadlineMsDefault, sharesDedicated: thread === null, from }
+    const handoff = coordinator.threadMoves.move(rootPath, slot, options).then(
       () => undefined,
       (error: unknown) => this.#onFailure(rootPath, root, error),
     )

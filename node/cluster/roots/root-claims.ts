@@ -2,7 +2,7 @@
 import { untrustedTicketBase } from '../../../runtime/cluster/state/home.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
-import { decodeSpawnSpec, encodeSpawnSpec } from './spawn-spec.ts'
+import { decodeSpawnSpec, encodeSpawnSpec, storedPlace } from './spawn-spec.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { Registrar } from './registrar.ts'
 import { Takeovers } from './takeovers.ts'
@@ -138,7 +138,8 @@ export class RootClaims {
 
   #orderOf(home: Home): RootSpawnRequest {
     const { host } = this.#deps.runtime
-    return decodeSpawnSpec(home, home.epoch * threadEpochs, (path) => refAt(host, path))
+    const order = decodeSpawnSpec(home, home.epoch * threadEpochs, (path) => refAt(host, path))
+    return { ...order, place: storedPlace(home, this.#deps) }
   }
 
   #takeoverFailed({ top: rootPath, epoch }: Home, fault: Fault): void {

@@ -2,9 +2,12 @@
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
-import { specBytesMax } from '../../../runtime/cluster/state/home.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { isClaimedByUntrusted, specBytesMax } from '../../../runtime/cluster/state/home.ts'
 import { keptPlace } from '../../hosting/directory/spawn-request.ts'
-import type { RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { KeptPlace, RootSpawnRequest } from '../../hosting/directory/spawn-request.ts'
 
 /** @throws {Fault} `payload-unencodable` `payload-too-large` */
 export function encodeSpawnSpec(request: Omit<RootSpawnRequest, 'epoch'>): Uint8Array {
@@ -46,6 +49,20 @@ export function decodeSpawnSpec(
   const place = keptPlace(stored)
   const rest = { path: home.top, definition, version, args, options, epoch, ...(place && { place }) }
   return owner === null ? rest : { ...rest, owner }
+}
+
+/**
+ * The place of a root that comes to the node `host`. It is the one in the root's claim, and never what the root's last
+ * node says. A trusted node ignores the place in the claim of an untrusted node, which could use up its threads.
+ */
+export function storedPlace(home: Home, host: Pick<Member, 'kind'> | undefined): KeptPlace | undefined {
+  if (host === undefined || (isTrusted(host) && isClaimedByUntrusted(home))) return undefined
+  try {
+    return decodeSpawnSpec(home, 0, (path) => ({ path })).place
+  } catch {
+    // A move brings the root's state and arguments, so it does not need a readable spec.
+    return undefined
+  }
 }
 
 function mismatched(

@@ -66,11 +66,12 @@ export async function renderResult(
 
 /** Appends warnings for threads and nodes missing from a result. */
 function withMissingWarnings(text: string, data: unknown, style: Style): string {
-  const { silent = [], silentNodes = [], refusedNodes = [] } = Object(data) as Incomplete
+  const { silent = [], silentNodes = [], refusedNodes = [], movingRoots = [] } = Object(data) as Incomplete
   const lines = [
     silent.length === 0 ? '' : `${listed('thread', silent.map(String))}: timed out; see "threads"`,
     silentNodes.length === 0 ? '' : `${listed('node', silentNodes)}: timed out; see "nodes"`,
     ...refusedNodes.map(({ node, code }) => `node ${node}: it refused with ${code}`),
+    movingRoots.length === 0 ? '' : `${listed('root', movingRoots)}: still moving; try again`,
   ].filter((line) => line !== '')
   const told = lines.map((line) =>
     style.paint('warning', `${style.characters.more} without ${style.safe(line, 500)}`),

@@ -4,6 +4,7 @@ import { threadEpochs } from './cluster-directory.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { PendingClaims } from './pending-claims.ts'
 import { CommitFlags } from '../root-moves/thread/commit-flags.ts'
+import { RecentMoves } from '../root-moves/recent-moves.ts'
 import { HomeTable } from './home-table.ts'
 import { LastExits } from '../death-watch/last-exits.ts'
 import { watchOwner } from '../death-watch/owner-watch.ts'
@@ -28,6 +29,7 @@ export class NodeDirectory implements DirectoryClient {
   readonly homes: HomeTable = new HomeTable()
   readonly pendingClaims: PendingClaims = new PendingClaims()
   readonly decisions: CommitFlags = new CommitFlags()
+  readonly recentMoves: RecentMoves = new RecentMoves(() => this.#rootHost().endpoint.runtime.host.clock)
   /** The entity activator, if any. */
   activator: ThreadedActivator<Home> | undefined = undefined
   /** The cluster directory; undefined on a standalone node. */

@@ -33,6 +33,8 @@ export interface ThreadMoveRequest {
   readonly deadlineMs: number
   /** The target is an intermediate stop: the root stays paused there. */
   readonly isPassing?: boolean | undefined
+  /** Where an operator sees the root come from. Undefined for a step of a longer move that is not its last. */
+  readonly from?: string | undefined
   /** Entities only: idle time before passivation. */
   readonly idleMs?: number | undefined
   /** Entities only: it may passivate before `idleMs` if it is used only once. */

@@ -50,7 +50,7 @@ export interface Home extends HomeSite {
 /** Random tickets are below this number. An untrusted node adds it to its own. */
 export const untrustedTicketBase: number = 2 ** 48
 
-/** Whether an untrusted node chose the root's name. Only a PostgreSQL cluster enforces and uses this mark. */
+/** Whether an untrusted node chose the root's name. Such a node's claim is refused without this mark. */
 export function isClaimedByUntrusted({ ticket }: Pick<Home, 'ticket'>): boolean {
   return ticket >= untrustedTicketBase
 }

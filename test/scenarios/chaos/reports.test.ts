@@ -116,7 +116,9 @@ test.each([
   const app = appImpactOf(lines, { number: 1, fault, metWork: true })
   const run = { ...report, done: [{ ...step, fault, number: 1, hasBegun: true, app }] }
   expect(htmlReport(run, log).includes('did not reach the app')).toBe(!isReached)
-  expect(runText({ ...run, holds: true, report: 'report.html' }, new Style({ env: {}, isTerminal: false })).split('\n')).toContain(
-    `${isReached ? 'reached' : 'did not reach'} the app: ${fault}`,
-  )
+  expect(
+    runText({ ...run, holds: true, report: 'report.html' }, new Style({ env: {}, isTerminal: false })).split(
+      '\n',
+    ),
+  ).toContain(`${isReached ? 'reached' : 'did not reach'} the app: ${fault}`)
 })

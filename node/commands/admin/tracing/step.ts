@@ -11,8 +11,6 @@ export const tracedEvents = [
   'killed',
   'suspended',
   'resumed',
-  'moved-away',
-  'moved-here',
 ] as const
 
 export interface StateChange {
@@ -26,9 +24,9 @@ export interface Step extends Placed {
   readonly at: string
   /**
    * `sent` and `handled` are about a message. `created` is a spawn, an activation or a failover.
-   * `missed` says that steps are missing, and `ended` that the trace has exceeded its rate.
+   * `moved` comes from where a move ends. `missed` says that steps are missing, and `ended` that the trace has exceeded its rate.
    */
-  readonly kind: 'sent' | 'handled' | 'created' | (typeof tracedEvents)[number] | 'missed' | 'ended'
+  readonly kind: 'sent' | 'handled' | 'created' | 'moved' | (typeof tracedEvents)[number] | 'missed' | 'ended'
   /** The sending actor's path; empty for others. */
   readonly from: string
   /** Empty in a notice about the whole trace. */

@@ -93,12 +93,11 @@ class ThreadTrace {
   }
 
   #event(event: LifecycleEvent): void {
-    const kind = tracedEvents.find((one) => one === event.kind)
+    const kind = endsMove(event) ? 'moved' : tracedEvents.find((one) => one === event.kind)
     if (kind === undefined) return
     const { path } = event.subject
     // Only a root reports a move, and its descendants go with it.
-    const isMove = kind === 'moved-away' || kind === 'moved-here'
-    if (!(isMove ? this.#pattern.mayMatchWithin(path) : this.#pattern.matches(path))) return
+    if (!(kind === 'moved' ? this.#pattern.mayMatchWithin(path) : this.#pattern.matches(path))) return
     this.#addLifecycle(
       notice(this.#now, kind, eventView(this.#local, event).text.slice(0, traceTextMax), path),
     )
@@ -127,4 +126,9 @@ class ThreadTrace {
       if (this.#request.confidential.includes(cell.definition.name)) return true
     return false
   }
+}
+
+/** A move between nodes passes through both main threads. A stranded root has not got beyond the second. */
+function endsMove({ kind, detail }: LifecycleEvent): boolean {
+  return kind === 'stranded' || (kind === 'moved-here' && detail !== undefined)
 }

@@ -2,6 +2,7 @@
 import { operatorPayload } from './validate-message.ts'
 import { receiverAt } from '../../framework/dispatch/actor-lookup.ts'
 import { message, path, payload } from '../../framework/parameters.ts'
+import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { senderOptions } from './sender.ts'
 import type { SentBy } from './sender.ts'
@@ -16,8 +17,11 @@ export interface TellInput {
 export interface TellResult {
   readonly path: string
   readonly message: string
-  /** Messages in its mailbox, this one included unless it is being handled already. */
-  readonly waiting: number
+  /**
+   * Messages in its mailbox, this one included unless it is being handled already. An untrusted node knows this only of
+   * its own actors.
+   */
+  readonly waiting?: number
 }
 
 export const tell: Command<TellInput, TellResult> = defineCommand({
@@ -37,7 +41,16 @@ export const tell: Command<TellInput, TellResult> = defineCommand({
     'tell bank/ada deposit {amount: 5, note: "thanks"}',
   ],
   runsIn: 'threads',
-  where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),
+  where: ({ actor, message: name, payload: value }) => ({
+    in: 'home',
+    path: actor,
+    wakes: true,
+    // The message travels as that of any ref, so the receiver's node applies its policy and filters.
+    fromUntrusted({ runtime }) {
+      refAt(runtime.host, actor).tell(name, value, { isExternal: true })
+      return { path: actor, message: name }
+    },
+  }),
   view: async () => (await import('./actors.view.ts')).tell,
   async run(input: TellInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)

@@ -1,5 +1,6 @@
 // Routes a command to the right threads, or to the node that hosts its actor, and merges the results.
 import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isTrusted } from '../../../../runtime/cluster/state/member.ts'
 import { pause } from '../../../../runtime/time/pause.ts'
 import { entityKeyOf } from '../../../journal/walk.ts'
 import { actorMoved } from './actor-lookup.ts'
@@ -46,6 +47,8 @@ export interface Incomplete {
   readonly silentNodes?: readonly string[]
   /** Nodes that refused, and why; left out if none did. */
   readonly refusedNodes?: readonly { readonly node: string; readonly code: string }[]
+  /** Roots that a list lacks because their move did not end in time; left out if there are none. */
+  readonly movingRoots?: readonly string[]
 }
 
 /**
@@ -149,6 +152,8 @@ async function askHome<I, D>(call: Execution<I, D>, where: AtHome<D>, home: Home
   const { node, coordinator, context } = call
   if (isNode(home.thread)) {
     if (context.isRemote === true) throw actorMoved(where.path)
+    if (where.fromUntrusted !== undefined && isUntrustedNode(node))
+      return locatedAt(await where.fromUntrusted(node, context), nameOf(node, home.thread))
     return await inNode(call, home.thread)
   }
   const part = await askAbout(call, where, threadOf(coordinator, home))
@@ -161,11 +166,20 @@ async function inNode<I, D>(
   { node, coordinator, command, input, context }: Execution<I, D>,
   thread: number,
 ): Promise<D> {
-  const name = node.cluster?.facts.member(-thread)?.name ?? String(-thread)
+  const name = nameOf(node, thread)
   // `yes` is for the caller's console.
   const { yes: _yes, ...forwarded } = input as { readonly yes?: boolean }
   const data = await runRemote({ coordinator, thread, name: command.name, input: forwarded }, context.signal)
   return locatedAt(data as D, name)
+}
+
+function nameOf({ cluster }: CommandNode, thread: number): string {
+  return cluster?.facts.member(-thread)?.name ?? String(-thread)
+}
+
+function isUntrustedNode({ cluster }: CommandNode): boolean {
+  const own = cluster?.facts.member(cluster.member)
+  return own !== undefined && !isTrusted(own)
 }
 
 async function inThread<I, D>(call: Execution<I, D>, where: InThread<D>): Promise<D> {

@@ -3,6 +3,7 @@ import { expired } from '../../../../runtime/time/timeout.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { targetNodes, nodeTimedOut } from './fan-out.ts'
 import { executeOnNode } from './execute-on-node.ts'
+import { answerOfNode, withMovingRoots } from './moving-roots.ts'
 import { runOnMember } from './command-client.ts'
 import { executeStream } from './execute-stream.ts'
 import type { FanOut, TargetNodes } from './fan-out.ts'
@@ -42,8 +43,15 @@ export function execute<I, D>(
   const across = command.across as FanOut<I, D> | undefined
   if (across === undefined || context.isRemote === true) return executeOnNode(node, command, input, context)
   const asked = targetNodes(node, command.name, { input, unasked: across.unasked(input) })
-  if (asked === undefined) return executeOnNode(node, command, input, context)
-  return inNodes({ node, command, across, input, context }, asked)
+  if (asked !== undefined) return inNodes({ node, command, across, input, context }, asked)
+  if (command.listing === undefined || node.coordinator === undefined)
+    return executeOnNode(node, command, input, context)
+  return listOwn({ node, command, input, context })
+}
+
+async function listOwn<I, D>(run: CommandRun<I, D>): Promise<D> {
+  const data = await answerOfNode(run)
+  return await withMovingRoots(run, data, new Map([[run.node.name, data]]))
 }
 
 type Answer<D> = NodeResult<D> | { readonly node: string; readonly silence: string }
@@ -61,14 +69,19 @@ async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: Ta
     ...(silent.length === 0 ? {} : { silentNodes: silent }),
     ...(refused.length === 0 ? {} : { refusedNodes: refused }),
   }
-  return { ...round.across.merge(parts, round.input), ...lacking }
+  const merged = round.across.merge(parts, round.input)
+  const byNode = new Map(parts.map(({ node, data }) => [node, data]))
+  return { ...(await withMovingRoots(round, merged, byNode)), ...lacking }
 }
 
 /** Marks a timeout; any other value is a fault code. */
 const timedOut = ''
 
 async function inOwn<I, D>({ node, command, input, context }: Round<I, D>): Promise<Answer<D>> {
-  return { node: node.name, data: await executeOnNode(node, command, input, { ...context, isRemote: true }) }
+  return {
+    node: node.name,
+    data: await answerOfNode({ node, command, input, context: { ...context, isRemote: true } }),
+  }
 }
 
 async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {

@@ -20,6 +20,16 @@ export interface FanOut<I, D> {
   merge(parts: readonly NodeResult<D>[], input: I): D
 }
 
+/** How a command that lists the actors of all threads gets the roots that a move has hidden from it. */
+export interface Listing<I, D> {
+  /** The listed paths, with those of all roots. Undefined if the limit has cut the list anyway. */
+  pathsIfComplete(result: D): readonly string[] | undefined
+  /** The input that lists one root and its descendants. */
+  inputFor(root: string, input: I): I
+  /** @param subtree the result for an input of `inputFor` */
+  add(result: D, subtree: D, input: I): D
+}
+
 /** Fan-out rules for a streaming command. */
 export interface StreamFanOut<I, R> {
   unasked(input: I): DefaultTarget

@@ -1,7 +1,7 @@
 // Routing decisions: which threads run a command for a given input.
 import type { StoredEntity } from './stored-entity.ts'
 import type { Fault } from '../../../../runtime/faults/fault.ts'
-import type { CommandNode } from '../context.ts'
+import type { CommandContext, CommandNode } from '../context.ts'
 import type { Sources } from './source.ts'
 import type { ThreadResult } from './location.ts'
 
@@ -24,6 +24,8 @@ export interface AtHome<D> {
   former?(parts: readonly ThreadResult<D>[]): D
   /** Answers for an entity that is stored but not in memory. @param former the result of `former`, if any */
   stored?(entity: StoredEntity, node: CommandNode, former: D | undefined): D
+  /** Runs instead on an untrusted node if the actor is on another node, which would refuse the command. */
+  fromUntrusted?(node: CommandNode, context: CommandContext): D | Promise<D>
   /** Fallback if no actor has the path. */
   otherwise?(node: CommandNode): D | undefined
 }

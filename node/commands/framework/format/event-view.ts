@@ -42,10 +42,11 @@ function textOf(detail: unknown): string {
   if (Fault.is(detail)) return `${detail.code}: ${detail.message}`
   if (typeof detail === 'number') return `${detail} restart${detail === 1 ? '' : 's'} so far`
   if (typeof detail !== 'object' || detail === null) return ''
-  const { by, operator, cause, fault, level, message, tries, attempt, delayMs } = detail as Readonly<
+  const { by, operator, cause, fault, level, message, tries, attempt, delayMs, from } = detail as Readonly<
     Record<string, unknown>
   >
   if (typeof level === 'string') return `${level}: ${String(message)}`
+  if (typeof from === 'string') return `from ${from}`
   if (typeof tries === 'number') return `"${String(message)}" after ${tries} tries`
   if (typeof attempt === 'number') return `attempt ${attempt} in ${Math.round(Number(delayMs))} ms`
   if (typeof operator === 'string') return `killed by ${operator}`

@@ -94,7 +94,7 @@ export class Mover {
     this.#failpoint?.('committed', rootPath)
     const home: Home = { top: rootPath, thread: endpoint.thread, epoch: epoch + 1 }
     this.#rootHost.adopt(arrival.root, home, order.idleMs)
-    arrival.activate()
+    arrival.activate(order.from)
     if (order.isPassing === true) pauseSubtree(arrival.root)
     this.#failpoint?.('activated', rootPath)
   }

@@ -44,6 +44,8 @@ export interface ThreadMovesDeps {
 
 export type ThreadMoveOptions = Pick<ThreadMoveRequest, 'deadlineMs' | 'isPassing'> & {
   readonly sharesDedicated?: boolean | undefined
+  /** Default: the root's thread. See `ThreadMoveRequest.from`. */
+  readonly from?: string | null
 }
 
 export interface ThreadMovePlan {
@@ -65,15 +67,17 @@ export class ThreadMoves {
   async move(
     path: string,
     slot: number,
-    { deadlineMs, isPassing, sharesDedicated }: ThreadMoveOptions,
+    { deadlineMs, isPassing, sharesDedicated, from: given }: ThreadMoveOptions,
   ): Promise<MoveOutcome> {
-    const { directory, leave, nowMs } = this.#deps
+    const { directory, workerPool, leave, nowMs } = this.#deps
     const { entry, target } = this.plan(path, slot, sharesDedicated)
     if (target === entry.thread) return { actors: 0, pausedMs: 0 }
     const decision = directory.decisions.begin()
     if (decision === undefined) throw movesFull(path)
     const { home } = entry
-    const order = { home, target, deadlineMs, isPassing, idleMs: entry.order.idleMs, ...decision }
+    const from = given === undefined ? `thread ${workerPool.slotOf(entry.thread)}` : (given ?? undefined)
+    const order = { home, target, deadlineMs, isPassing, from, idleMs: entry.order.idleMs, ...decision }
+    using _ = directory.recentMoves.begin(path)
     entry.state = 'moving'
     entry.move = order
     try {

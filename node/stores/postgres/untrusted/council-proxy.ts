@@ -1,6 +1,5 @@
 // Runs the council statements of untrusted nodes on a trusted one, with the authorization of the embedded council.
 import { decodeCommand } from '../../../../runtime/cluster/commands/command-codec.ts'
-import { isClaimedByUntrusted } from '../../../../runtime/cluster/state/home.ts'
 import { mayPropose } from '../../../cluster/consensus/proposal-authorization.ts'
 import { voterIdOf } from '../../../cluster/consensus/voter-id.ts'
 import { SqlBackend } from '../council/sql-backend.ts'
@@ -91,8 +90,6 @@ export class CouncilProxy {
     const decoded = decodeCommand(command)
     // The store has no replica sets, and one would make a root wait for its holder.
     if (decoded?.type === 'journal' || decoded?.type === 'replicas') return false
-    // An unmarked claim would give the node the stored records of any root that is not running.
-    if (decoded?.type === 'claim' && !decoded.claims.every(isClaimedByUntrusted)) return false
     return mayPropose({ facts: facts(), goesAnywhere }, { seat: from, kind: peers.kindOf(from) }, command)
   }
 }

@@ -2,6 +2,7 @@
 import { avatar } from '../moves/avatar.ts'
 import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { expect, test } from 'vitest'
+import { untrustedTicketBase } from '../../../../runtime/cluster/state/home.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 
@@ -35,7 +36,7 @@ test('fails over to a trusted node only if unrestricted, whatever the claim says
   await cluster.through(laptop.node.spawn(avatar, { name: 'ada' }))
   const lie = {
     top: 'trojan',
-    ticket: 1,
+    ticket: untrustedTicketBase,
     definition: 'counter@1',
     spec: new Uint8Array(0),
     onLoss: 'rehome',

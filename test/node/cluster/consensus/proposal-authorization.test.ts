@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { ClusterState } from '../../../../runtime/cluster/state/cluster-state.ts'
 import { encodeCommand } from '../../../../runtime/cluster/commands/command-codec.ts'
+import { untrustedTicketBase } from '../../../../runtime/cluster/state/home.ts'
 import { mayPropose } from '../../../../node/cluster/consensus/proposal-authorization.ts'
 import { voterIdOf } from '../../../../node/cluster/consensus/voter-id.ts'
 import type { Claim, Command } from '../../../../runtime/cluster/commands/command.ts'
@@ -39,7 +40,14 @@ function may(state: ClusterState, peer: string, command: Command): boolean {
 }
 
 function claimOf(definition: string, onLoss: Claim['onLoss']): Claim {
-  return { top: 'ada', ticket: 1, definition, spec: new Uint8Array(0), onLoss, isSingleton: false }
+  return {
+    top: 'ada',
+    ticket: untrustedTicketBase,
+    definition,
+    spec: new Uint8Array(0),
+    onLoss,
+    isSingleton: false,
+  }
 }
 
 test('a join requires a certificate of the matching kind', () => {
@@ -117,6 +125,7 @@ test('an untrusted claim of a restricted definition must use the stop policy', (
       expect(mayClaim(peer, claimOf('avatar@1', onLoss))).toBe(true)
     }
   expect(mayClaim('laptop', claimOf('ledger@1', 'stop'))).toBe(true)
+  expect(mayClaim('laptop', { ...claimOf('avatar@1', 'stop'), ticket: 1 })).toBe(false)
 })
 
 test('an untrusted node cannot reuse a name for which roots of another node wait', () => {

@@ -32,7 +32,16 @@ function essence(result) {
   return JSON.stringify(result, kept)
 }
 
-async function run(node, command, actor) {
+/** A command whose actor is optional runs also without it, and must then show the actor equally often. */
+const cases = commands.flatMap((command) => {
+  const isOptional = command.parameters[actorParameter(command)].isRequired !== true
+  const named = [command.name, command, true]
+  return isOptional && command.answers === 'once'
+    ? [named, [`${command.name} of all`, command, false]]
+    : [named]
+})
+
+async function run(node, command, actor, isNamed) {
   const input = Object.fromEntries(
     Object.entries(command.parameters).flatMap(([key, { isRequired, kind, min = 0 }]) =>
       (isRequired || kind === 'duration' || key === 'count') && key in values
@@ -43,8 +52,13 @@ async function run(node, command, actor) {
   const bound = await node.apps.runner.find(command.name)
   try {
     const results = await Array.fromAsync(
-      await node.apps.runner.open(bound, { ...input, [actorParameter(command)]: actor }, {}),
+      await node.apps.runner.open(
+        bound,
+        { ...input, ...(isNamed && { [actorParameter(command)]: actor }) },
+        {},
+      ),
     )
+    if (!isNamed) return JSON.stringify(results).split(`"path":"${actor}"`).length - 1
     // The streams rightly show the moves themselves.
     return command.answers === 'stream'
       ? 'streams'
@@ -56,13 +70,13 @@ async function run(node, command, actor) {
   }
 }
 
-test.each(commands.map((command) => [command.name, command]))('%s', async (_, command) => {
+test.each(cases)('%s', async (_, command, isNamed) => {
   await using opened = await openCluster()
   const { cluster, nodes } = opened
   const outcomes = new Set()
   let moves = 0
   await cluster.through(nodes.a.spawn(rover, 'still'))
-  const expected = await cluster.through(run(nodes.a, command, 'still'))
+  const expected = await cluster.through(run(nodes.a, command, 'still', isNamed))
   for (let round = 0; round < 12; round++) {
     const path = `rover-${round}`
     await cluster.through(nodes.a.spawn(rover, path))
@@ -79,7 +93,7 @@ test.each(commands.map((command) => [command.name, command]))('%s', async (_, co
       }
     })()
     await cluster.advance(round * 2.5)
-    outcomes.add(await cluster.through(run(nodes['abc'[round % 3]], command, path)))
+    outcomes.add(await cluster.through(run(nodes['abc'[round % 3]], command, path, isNamed)))
     isOver = true
     await cluster.through(moving)
   }

@@ -13,3 +13,15 @@ export const rover = defineActor('rover', {
     },
   },
 })
+
+/** Unlike a rover, it is not open to untrusted nodes. */
+export const vault = defineActor('vault', {
+  state: () => ({ steps: [] }),
+  on: { step: ({ state }, number) => state.steps.push(number), steps: ({ state }) => state.steps },
+})
+
+export const convoy = defineActor('convoy', {
+  moves: 'anywhere',
+  started: (self) => void self.spawn(rover, 'trailer'),
+  on: {},
+})

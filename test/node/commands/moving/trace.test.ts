@@ -37,8 +37,7 @@ test('follows an actor that starts later through a move, a crash and a failover'
     expect.arrayContaining([
       'created b',
       'handled step b',
-      'moved-away b',
-      'moved-here c',
+      'moved c',
       'failed c',
       'restarted c',
       'handled ping c',
@@ -55,6 +54,25 @@ test('follows an actor that starts later through a move, a crash and a failover'
     tookMs: expect.any(Number),
     changes: [{ path: 'steps.0', to: { tons: 3 } }],
   })
+})
+
+test.each([0, 2])('shows each move as one step before the next message, with %i threads', async (threads) => {
+  await using opened = await openCluster(undefined, { threads })
+  const { cluster, nodes, call } = opened
+  const ref = await cluster.through(nodes.a.spawn(rover, 'crane'))
+  const steps = await trace(opened, { actor: 'crane', for: 5_000 })
+  const expected = []
+  for (const to of threads === 0 ? ['b', 'c', 'a'] : ['b', '0', 'c', '2', '1', 'a']) {
+    const before = await call('info', { actor: 'crane' })
+    await call('move', { actor: 'crane', to })
+    await cluster.through(ref.ask('ping'))
+    const { node, thread } = await call('info', { actor: 'crane' })
+    const from = node === before.node ? `from thread ${before.thread}` : `from node ${before.node}`
+    expected.push(['moved', from, node, thread], ['handled', 'handled', node, thread])
+    await cluster.advance(5)
+  }
+  const all = (await steps()).filter(({ kind }) => kind !== 'sent')
+  expect(all.map(({ kind, outcome, node, thread }) => [kind, outcome, node, thread])).toEqual(expected)
 })
 
 test('selects a message, shows no values unless asked, and ends above its rate in all threads', async () => {

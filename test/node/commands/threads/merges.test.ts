@@ -73,7 +73,12 @@ test('a tree of any threads holds its limit and loses no root from its count', (
       fc.array(tie('branch'), { maxLength: 3 }).map((below) => branch('b', ...below)),
     ),
   })).branch
-  const threads = fc.array(fc.array(tree, { maxLength: 4 }), { minLength: 1, maxLength: 4 })
+  // Two roots with one path would be one root that has moved.
+  const threads = fc
+    .array(fc.array(tree, { maxLength: 4 }), { minLength: 1, maxLength: 4 })
+    .map((all) =>
+      all.map((roots, thread) => roots.map((root, at) => branch(`r${thread}-${at}`, ...root.below))),
+    )
   fc.assert(
     fc.property(threads, fc.integer({ min: 1, max: 12 }), (roots, limit) => {
       const merged = mergeTrees(parts(...roots.map((some) => grown(...some))), limit)

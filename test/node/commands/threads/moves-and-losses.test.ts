@@ -68,7 +68,7 @@ test('a trace follows a move, and one after it sees the actor', async () => {
   await harness.run('move clicks 2', 'tell clicks increment')
   await harness.node.advance(3_000)
   expect((await begun).code).toBe(0)
-  expect(harness.out.join()).toMatch(/"moved-here".*"handled"/)
+  expect(harness.out.join()).toMatch(/"moved".*"handled"/)
   const { answers } = await during(harness, 'trace clicks --for 1s', async () => {
     await harness.node.settle()
     harness.node.find('clicks')?.tell('increment')

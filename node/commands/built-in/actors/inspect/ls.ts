@@ -15,7 +15,7 @@ import { locatedAt, placedAt } from '../../../framework/dispatch/location.ts'
 import { homeOrAll } from '../../../framework/dispatch/routing.ts'
 import { defineCommand } from '../../../framework/define.ts'
 import type { ActorStatus, ActorView } from '../../../../../runtime/cell/diagnostics/inspect.ts'
-import type { NodeResult, ThreadResult, Placed } from '../../../framework/dispatch/location.ts'
+import type { Located, NodeResult, ThreadResult, Placed } from '../../../framework/dispatch/location.ts'
 import type { Command } from '../../../framework/define.ts'
 
 export interface LsInput {
@@ -56,6 +56,16 @@ export const ls: Command<LsInput, Listed> = defineCommand({
     unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => listedOfNodes(parts, limit),
   },
+  listing: {
+    pathsIfComplete: ({ actors, total }) =>
+      actors.length < total ? undefined : actors.map((one) => one.path),
+    inputFor: (root, input) => ({ ...input, path: root, node: undefined }),
+    add(result, subtree: Listed & Located, { limit }) {
+      const { node } = subtree
+      const actors = subtree.actors.map((actor) => (node === undefined ? actor : locatedAt(actor, node)))
+      return { ...result, ...joined([result, { ...subtree, actors }], limit) }
+    },
+  },
   view: async () => (await import('./ls.view.ts')).ls,
   run({ path: rootPath, definition: name, status, limit }, { local }) {
     if (name !== undefined) local.definitions.get(name)
@@ -78,14 +88,32 @@ export const ls: Command<LsInput, Listed> = defineCommand({
 })
 
 function listedOfNodes(parts: readonly NodeResult<Listed>[], limit: number): Listed {
-  const actors = parts.flatMap(({ data, node }) => data.actors.map((actor) => locatedAt(actor, node)))
-  return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
+  const located = parts.map(({ data: { actors, total }, node }) => ({
+    actors: actors.map((actor) => locatedAt(actor, node)),
+    total,
+  }))
+  return joined(located, limit)
 }
 
 /** Concatenates the threads' lists, main thread first. */
 export function mergeListed(parts: readonly ThreadResult<Listed>[], limit: number): Listed {
-  const actors = parts.flatMap(({ data, ...location }) =>
-    data.actors.map((actor) => placedAt(actor, location)),
-  )
-  return { actors: actors.slice(0, limit), total: parts.reduce((sum, { data }) => sum + data.total, 0) }
+  const placed = parts.map(({ data: { actors, total }, ...location }) => ({
+    actors: actors.map((actor) => placedAt(actor, location)),
+    total,
+  }))
+  return joined(placed, limit)
+}
+
+/** An actor that has moved between two answers is in both lists. */
+function joined(lists: readonly Listed[], limit: number): Listed {
+  const byPath = new Map<string, Listed['actors'][number]>()
+  let total = 0
+  for (const list of lists) {
+    total += list.total
+    for (const actor of list.actors) {
+      if (byPath.has(actor.path)) total--
+      else byPath.set(actor.path, actor)
+    }
+  }
+  return { actors: [...byPath.values()].slice(0, limit), total }
 }

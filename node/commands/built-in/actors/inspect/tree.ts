@@ -73,6 +73,11 @@ export const tree: Command<TreeInput, TreeResult> = defineCommand({
     unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => mergeNodeTrees(parts, limit),
   },
+  listing: {
+    pathsIfComplete: ({ branches, left }) => (left > 0 ? undefined : branches.map((root) => root.path)),
+    inputFor: (root, input) => ({ ...input, path: root, node: undefined }),
+    add: (result, subtree, { limit }) => withRoot(result, subtree, limit),
+  },
   view: async () => (await import('./tree.view.ts')).tree,
   run({ path: rootPath, depth, limit }, { local }) {
     const room = { left: limit }
@@ -107,42 +112,73 @@ export const tree: Command<TreeInput, TreeResult> = defineCommand({
 
 /** Merges the threads' trees, main thread first, up to `limit` actors. */
 export function mergeTrees(parts: readonly ThreadResult<TreeResult>[], limit: number): TreeResult {
-  const room = { left: limit }
-  const branches: Branch[] = []
-  let left = 0
-  for (const { data, ...location } of parts) {
-    left += data.left
-    for (const branch of data.branches) {
-      if (room.left > 0) branches.push(placedAt(pruned(branch, room), location))
-      else left++
-    }
-  }
-  const total = parts.reduce((sum, { data }) => sum + data.total, 0)
-  return { node: parts[0]?.data.node ?? '', path: parts[0]?.data.path ?? null, branches, left, total }
+  const forest = new Forest(limit)
+  const counts = parts.map(({ data, ...location }) => forest.add(data, (root) => placedAt(root, location)))
+  const { node = '', path: rootPath = null } = parts[0]?.data ?? {}
+  return { node, path: rootPath, branches: forest.branches, ...sumOf(counts) }
 }
 
 function mergeNodeTrees(parts: readonly NodeResult<TreeResult>[], limit: number): TreeResult {
-  const room = { left: limit }
-  const nodes: NodeCount[] = []
-  const branches: Branch[] = []
-  for (const { data, node } of parts) {
-    let { left } = data
-    for (const branch of data.branches) {
-      if (room.left > 0) branches.push(locatedAt(pruned(branch, room), node))
-      else left++
-    }
-    nodes.push({ node, total: data.total, left })
-  }
-  const sum = (of: (count: NodeCount) => number): number => nodes.reduce((total, one) => total + of(one), 0)
-  const { node = '' } = parts[0] ?? {}
-  return {
+  const forest = new Forest(limit)
+  const nodes = parts.map(({ data, node }) => ({
     node,
-    nodes,
-    path: parts[0]?.data.path ?? null,
-    branches,
-    left: sum(({ left }) => left),
-    total: sum(({ total }) => total),
+    ...forest.add(data, (root) => locatedAt(root, node)),
+  }))
+  const { node = '' } = parts[0] ?? {}
+  return { node, nodes, path: parts[0]?.data.path ?? null, branches: forest.branches, ...sumOf(nodes) }
+}
+
+/** Adds the tree of one root to that of whole nodes. */
+function withRoot(result: TreeResult, { node, branches }: TreeResult, limit: number): TreeResult {
+  const forest = new Forest(limit)
+  forest.add(result, (root) => root)
+  const total = branches.reduce((sum, root) => sum + sizeOf(root), 0)
+  const { nodes } = result
+  const added = forest.add({ branches, total, left: 0 }, (root) => (nodes ? locatedAt(root, node) : root))
+  const counted = (one: NodeCount): NodeCount => (one.node === node ? { node, ...sumOf([one, added]) } : one)
+  return {
+    ...result,
+    ...(nodes && { nodes: nodes.map(counted) }),
+    branches: forest.branches,
+    ...sumOf([result, added]),
   }
+}
+
+type Counts = Omit<NodeCount, 'node'>
+
+/** Collects the roots of several answers, up to a number of actors. */
+class Forest {
+  readonly branches: Branch[] = []
+  readonly #paths = new Set<string>()
+  readonly #room: { left: number }
+
+  constructor(limit: number) {
+    this.#room = { left: limit }
+  }
+
+  /** @returns the answer's counts, without the roots that have moved there since an earlier answer showed them */
+  add(answer: Counts & Pick<TreeResult, 'branches'>, mark: (root: Branch) => Branch): Counts {
+    let { total, left } = answer
+    for (const root of answer.branches) {
+      if (this.#paths.has(root.path)) total -= sizeOf(root)
+      else if (this.#room.left > 0) this.branches.push(mark(pruned(root, this.#room)))
+      else left++
+      this.#paths.add(root.path)
+    }
+    return { total, left }
+  }
+}
+
+function sumOf(counts: readonly Counts[]): Counts {
+  return {
+    total: counts.reduce((sum, { total }) => sum + total, 0),
+    left: counts.reduce((sum, { left }) => sum + left, 0),
+  }
+}
+
+/** A child that is not shown counts as one actor. */
+function sizeOf({ below, left }: Branch): number {
+  return below.reduce((sum, child) => sum + sizeOf(child), 1 + left)
 }
 
 /** Prunes a branch to the remaining budget. */
