@@ -2,12 +2,27 @@
 import { stackHead, thrownLine } from '../faults/stack-head.ts'
 import { Fault } from '../faults/fault.ts'
 import { isBug } from '../faults/app-faults.ts'
-import { publishBug } from '../faults/bug-reports.ts'
+import { publishBug, withholdBug } from '../faults/bug-reports.ts'
 import { declaredKindOf, hasTrait } from '../faults/declaration.ts'
 import { sourceOf } from '../faults/fault-source.ts'
 import { isOutage } from '../protocol/outage.ts'
 import type { FaultKind } from '../faults/fault-table.ts'
 import type { Directive } from '../definitions/supervision.ts'
+
+/**
+ * Ends a handler from outside. It is supervised like a bug, so an actor restarts and stored work is tried again, but the
+ * app's code has not thrown it.
+ */
+export class HandlerEnded extends Error {
+  readonly fault: Fault
+
+  constructor({ message, hint }: Fault) {
+    super(message)
+    // A fault from a record has no stack, in which Troupe's own line would be shown as that of the bug.
+    this.fault = Fault.from({ code: 'handler-failed', message, hint, details: { isBug: true } })
+    withholdBug(this)
+  }
+}
 
 /** @param directive what the actor's supervision does with this error */
 export function failureKind(error: unknown, directive: Directive): FaultKind {
@@ -47,6 +62,7 @@ export function isSlowTransaction(fault: Fault): boolean {
 
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */
 export function handlerFault(error: unknown, name: string, path: string): Fault {
+  if (error instanceof HandlerEnded) return error.fault
   const attempt = `Cannot handle "${name}" in "${path}"`
   return Fault.wrap(error, 'handler-failed', attempt, bugDetails(error))
 }

@@ -1,5 +1,6 @@
 // Decides whether an actor's running handler hangs, and ends it.
 import { Fault } from '../../../runtime/faults/fault.ts'
+import { HandlerEnded } from '../../../runtime/handlers/failure-kind.ts'
 import { kill } from '../../../runtime/lifecycle/termination.ts'
 import { timeoutMsDefault } from '../../../runtime/protocol/ask-timeout.ts'
 import type { Cell } from '../../../runtime/cell/cell.ts'
@@ -27,7 +28,7 @@ export function endHung(cell: Cell, action: StuckRequest['action'] | 'kill'): vo
   if (action === 'kill') return kill(cell)
   const refusal = endedByOperator(cell, cell.current?.name)
   const isRefused = action === 'discard' && cell.definition.isAtomic
-  cell.failHandler?.(isRefused ? refusal : new TypeError(refusal.message))
+  cell.failHandler?.(isRefused ? refusal : new HandlerEnded(refusal))
 }
 
 /** What `endHung` would lose. The sender of an ask gets the error, and stored work is tried again. */

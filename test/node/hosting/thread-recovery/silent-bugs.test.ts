@@ -1,5 +1,7 @@
 // Handlers and steps that loop or hang, on simulated threads.
-import { expect, test } from 'vitest'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { defineActor } from 'troupe'
+import { expect, onTestFinished, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { outside, plan, shipping } from './plans-app.ts'
 
@@ -100,6 +102,32 @@ test('a hung read-only handler is listed, and ending it refuses its ask', async 
     'command-cancelled',
     undefined,
   ])
+})
+
+const sleeper = defineActor('sleeper', { on: { renew: () => new Promise(() => {}) } })
+
+test.each(
+  ['retry', 'discard'].flatMap((action) =>
+    ['plain actor', 'entity', 'read-only handler', 'keyed ask', 'timer'].map((kind) => [action, kind]),
+  ),
+)('"stuck %s" of a hung %s names the operator, and reports no bug', async (action, kind) => {
+  await using cluster = new TestCluster()
+  const { node, ask, call } = await open(cluster)
+  const [said, bugs] = [[], []]
+  const onBug = (bug) => bugs.push(bug)
+  subscribe('troupe:bug', onBug)
+  onTestFinished(() => void unsubscribe('troupe:bug', onBug))
+  const ref = kind === 'plain actor' ? await cluster.through(node.spawn(sleeper, 'sleeper')) : node.entity(plan, 'a')
+  const options = { timeoutMs: 600_000, ...(kind === 'keyed ask' && { idempotencyKey: 'once' }) }
+  if (kind === 'timer') await ask('a', 'begin', 'hang')
+  else ref.ask(kind === 'read-only handler' ? 'peek' : 'renew', 'hang', options).catch((fault) => said.push(fault.toJSON()))
+  await cluster.advance(40_000)
+  await call(`stuck ${action}`, { id: (await call('stuck ls')).hung[0].id })
+  await cluster.advance(100)
+  said.push(await call('stuck ls'), await call('dead'), await call('why', { actor: ref.path }))
+  expect(JSON.stringify(said)).toContain('An operator has ended the hung handler')
+  expect(JSON.stringify(said)).not.toMatch(/TypeError|it threw|Fix the code|hung-handler\.ts/)
+  expect(bugs).toEqual([])
 })
 
 test('a hung step is listed with the queue that it blocks, and ending it frees the queue', async () => {
