@@ -391,12 +391,11 @@ test('starts with an empty configuration and says how to add a model', async () 
   })
 })
 
-test('accepts the flags that its hints, page and guides suggest', async () => {
+test('accepts the flags that its hints and guides suggest', async () => {
   const files = [
     'actors/agents/config.ts',
     'actors/gateway/gateway.ts',
-    'actors/gateway/web/gateway.page.tsx',
-    'docs/apps/agents/agents.md',
+    'docs/apps/agents/generation.md',
     'docs/apps/agents/gateway.md',
   ]
   const flags = new Set(files.map((file) => /--set '(gateway[^']+)'/.exec(readFileSync(file, 'utf8'))[1]))

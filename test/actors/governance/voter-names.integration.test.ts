@@ -3,7 +3,7 @@ import { defineApp } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { expect, test } from 'vitest'
 
-test("commands take a policy voter's name on every node", async () => {
+test("commands take a voter's name on every node", async () => {
   await using cluster = new TestCluster({ seed: 1 })
   const app = defineApp({ name: 'desk', requires: ['governance', 'healing'] })
   const voters = [{ name: 'admin' }, { name: 'careful', policy: "function vote() { return 'yes' }" }]
@@ -16,8 +16,9 @@ test("commands take a policy voter's name on every node", async () => {
       expect(await call(command, { actor: 'careful' })).toMatchObject({ path })
     expect(await call('tree', { path: 'careful' })).toMatchObject({ branches: [{ path }] })
     expect(await call('move', { actor: 'careful', to: node.name })).toMatchObject({ path, toNode: node.name })
-    await expect(call('info', { actor: 'admin' })).rejects.toMatchObject({ code: 'actor-unknown' })
-    expect(await call('info', { actor: 'a' })).toMatchObject({ path: 'healing/node/a' })
+    expect(await call('info', { actor: 'admin' })).toMatchObject({ path: 'governance-voter/admin' })
+    await expect(call('info', { actor: 'nobody' })).rejects.toMatchObject({ code: 'actor-unknown' })
+    expect(await call('info', { actor: 'a' })).toMatchObject({ path: 'a/node$0' })
     expect(await call('why', { actor: 'a' })).toMatchObject({ about: 'node' })
   }
 })
