@@ -98,12 +98,12 @@ export interface ReadResult {
    * The source changed while it was read, so rows may have been skipped, and a cursor must not advance.
    * `outdatedRows` are the positions of the rows of which the table also has a later version.
    * `idField` has identified the records, so it tells a skipped row from a changed one with the same cursor value.
-   * With `isUnproven`, nothing shows that a row was skipped, and the cursor may pass the rows that two runs have read.
+   * With `isConfirmed`, a second reading has shown that no row was skipped, so the cursor advances.
    */
   readonly shift?:
     | {
         readonly outdatedRows: readonly number[]
-        readonly isUnproven?: boolean
+        readonly isConfirmed?: boolean
         readonly idField?: string | undefined
       }
     | undefined

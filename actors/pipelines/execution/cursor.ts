@@ -44,8 +44,6 @@ interface SeenRows extends Entries {
   readonly identity?: readonly string[]
   /** The highest value that was delivered. */
   readonly highest?: Cursor | undefined
-  /** Where the window would start if the source had not changed during the reading. */
-  readonly postponed?: Cursor | undefined
   /** Every delivered row has an entry. Otherwise the rows below the window count as delivered. */
   readonly isComplete?: boolean
   /** Some rows have the same `id`, so only their other columns show that one has replaced another. */
@@ -173,12 +171,8 @@ export async function applyCursor(
   const start = await valueOf(whole, column, windowStart(column, options, startedMs), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
   // After a shift it stays, and the next run finds the skipped rows among the remembered ones.
-  // A source that only may have shifted stays one run behind instead, so each row is still requested twice.
-  const confirmed = shift?.isUnproven === true ? seen?.postponed : undefined
-  const cursor = isComplete
-    ? start
-    : await later(shift === undefined ? start : confirmed, last.cursor, context)
-  const postponed = shift === undefined || isComplete ? undefined : start
+  const mayHaveSkipped = shift !== undefined && shift.isConfirmed !== true
+  const cursor = isComplete ? start : await later(mayHaveSkipped ? undefined : start, last.cursor, context)
   // A stored cursor that cannot be sent would block every later run, even after its type is declared.
   if (!isComplete && start !== undefined) cursorText(start, options.cursorFilter)
   const highest = await later(
@@ -192,7 +186,7 @@ export async function applyCursor(
     !context.isEdited &&
     seen.isComplete === isComplete &&
     (!isComplete || Number(await workspace.value(`SELECT count(id) FROM ${known}`)) === whole.rows)
-  if (isUnchanged) return { table, state: { cursor, seen: { ...seen, postponed } } }
+  if (isUnchanged) return { table, state: { cursor, seen } }
 
   const isKept =
     cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
@@ -215,7 +209,7 @@ export async function applyCursor(
   const entries = await saveEntries(select, seen, context.folder, context)
   return {
     table,
-    state: { cursor, seen: { ...hashed, ...entries, highest, postponed, isComplete, hasTies } },
+    state: { cursor, seen: { ...hashed, ...entries, highest, isComplete, hasTies } },
   }
 }
 

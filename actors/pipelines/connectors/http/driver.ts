@@ -4,6 +4,7 @@ import { RecordWriter } from '../../data/records.ts'
 import { jsonLines } from '../../formats/json.ts'
 import { ApiClient, requireSuccess } from './client.ts'
 import { Listing } from './listing.ts'
+import { ListedRecords } from './listed-records.ts'
 import { isRecord } from '../../data/json.ts'
 import { listingsOf, postOf } from './requests.ts'
 import { SavedPages } from './saved-pages.ts'
@@ -29,8 +30,8 @@ type List = () => Listing
 
 /** Before a longer wait, the pages are stored, so that a restart of the node does not spend the quota again. */
 const briefWaitMs = 2000
-/** Readings of one parent's listing that keeps changing. */
-const childReadings = 3
+/** Tries to read a listing that keeps changing. */
+const listingTries = 3
 
 export const http: Driver<HttpOptions> = {
   async read(options, context) {
@@ -52,9 +53,9 @@ export const http: Driver<HttpOptions> = {
       excerpt: client.excerpt.bind(client),
     }
     const list: List = () => new Listing(pages, options, workspace)
-    const writer = new RecordWriter(workspace)
     if (context.parents === undefined)
-      return { ...(await readListing(list(), writer, options, context)), startedMs: saved?.startedMs }
+      return { ...(await readListing(list, options, context)), startedMs: saved?.startedMs }
+    const writer = new RecordWriter(workspace)
     await addChildren(list, writer, options, context)
     return { table: await writer.finish(typing) }
   },
@@ -71,65 +72,110 @@ export const http: Driver<HttpOptions> = {
   },
 }
 
-async function readListing(
+interface Reading {
+  readonly detector: ShiftDetector
+  readonly records: ListedRecords
+  readonly pages: number
+  readonly filledPages: number
+}
+
+/** The API does not return the records below the cursor again, so a record that the cursor has passed is lost. */
+function isUnchecked({ cursorParam, cursorCheck }: HttpOptions): boolean {
+  return cursorParam !== undefined && cursorCheck !== true
+}
+
+async function readListing(list: List, options: HttpOptions, context: ReadContext): Promise<ReadResult> {
+  for (let tries = 1; tries <= listingTries; tries++) {
+    const writer = new RecordWriter(context.workspace)
+    const reading = await readPages(list(), options, context, writer)
+    const { detector, records } = reading
+    if (!needsConfirmation(reading, options, context))
+      return await resultOf(reading, writer, options, context)
+    const again = await readPages(list(), options, context)
+    const isConfirmed = records.remainIn(again.records, detector.hasDeferred)
+    // A reading with signs of a shift is delivered anyway, because it does not advance the cursor.
+    if (isConfirmed || detector.evidence !== undefined)
+      return await resultOf({ ...reading, isConfirmed }, writer, options, context)
+    context.workspace.log('Records left the listing while it was read, so others may have been skipped')
+  }
+  throw new Fault(
+    'paging-invalid',
+    `Records left ${firstUrl(options).pathname} during each of ${listingTries} readings, so others may be missing`,
+    {
+      hint: 'Run it again, or set "cursorCheck: true", which finds skipped records in the next run. If the records have no id, set cursorKey.',
+    },
+  )
+}
+
+/** A deletion between two pages skips a record without any sign, and new records can hide its effect on the total. */
+function needsConfirmation(reading: Reading, options: HttpOptions, { limit }: ReadContext): boolean {
+  const { detector, records, pages } = reading
+  // A counter's last request may have had no page.
+  const isCounted = (options.pageParam ?? options.offsetParam) !== undefined && options.paging !== 'none'
+  const isPaged = records.size > 0 && (pages > 1 || isCounted)
+  const mayBeWhole = detector.evidence === undefined || detector.hasOnlyGrown
+  return isUnchecked(options) && isPaged && mayBeWhole && records.size < (limit ?? Infinity)
+}
+
+async function readPages(
   listing: Listing,
-  writer: RecordWriter,
   options: HttpOptions,
   context: ReadContext,
-): Promise<ReadResult> {
-  const { workspace, cursor, limit = Infinity, typing } = context
+  writer?: RecordWriter,
+): Promise<Reading> {
+  const { cursor, limit = Infinity } = context
   const url = firstUrl(options)
   if (cursor !== undefined && options.cursorParam !== undefined)
     url.searchParams.set(options.cursorParam, cursorText(cursor, options.cursorFilter))
   const nested = [options.cursor ?? context.cursorField ?? '', ...(options.cursorKey ?? [])].filter((name) =>
     name.includes('.'),
   )
-  // Only a source with a cursor can deliver a deferred record in its next run.
-  const defersEqual = options.cursor !== undefined
-  const earlier = context.position as Repeats | undefined
-  const detector = new ShiftDetector(earlier, {
+  const detector = new ShiftDetector(context.position as Repeats | undefined, {
     key: options.cursorKey,
     fallbackKey: context.upsertKey,
-    defersEqual,
+    // Only a source with a cursor can deliver a deferred record in its next run.
+    defersEqual: options.cursor !== undefined,
   })
+  const records = new ListedRecords()
   let filledPages = 0
   let pages = 0
   for await (const page of listing.read(url)) {
     pages++
     await detector.checkForMove(page, listing)
-    for (const record of detector.add(page)) writer.add(withNestedFields(record, nested))
+    for (const record of detector.add(page)) {
+      if (isUnchecked(options)) records.add(detector.identityOf(record))
+      writer?.add(withNestedFields(record, nested))
+    }
     if (page.records.length > 0) filledPages++
-    if (writer.rows >= limit) break
+    if (writer !== undefined && writer.rows >= limit) break
   }
-  const isUnchecked = options.cursorParam !== undefined && options.cursorCheck !== true
-  if (filledPages > 1 && detector.lacksIds && isUnchecked)
+  return { detector, records, pages, filledPages }
+}
+
+async function resultOf(
+  { detector, filledPages, isConfirmed = false }: Reading & { readonly isConfirmed?: boolean },
+  writer: RecordWriter,
+  options: HttpOptions,
+  { workspace, typing, position }: ReadContext,
+): Promise<ReadResult> {
+  if (filledPages > 1 && detector.lacksIds && isUnchecked(options))
     workspace.warn(
       'The records have no id, so an edit between two pages can skip a record unnoticed; set cursorKey to the fields that identify a record',
     )
   const result = { table: await writer.finish(typing), position: detector.repeats }
-  const { hasOnlyGrown, outdatedRows, idField } = detector
-  if (detector.evidence === undefined) {
-    // A deletion between two pages skips a record without any sign. A counter's last request may have had no page.
-    const isPaged = pages > 1 || (options.pageParam ?? options.offsetParam) !== undefined
-    return isUnchecked && isPaged
-      ? { ...result, shift: { isUnproven: true, idField, outdatedRows: [] } }
-      : result
-  }
-  const mayRepeat = !detector.defersEqual && (detector.lacksIds || outdatedRows.length > 0)
+  const { hasOnlyGrown, idField } = detector
+  // A rejected row changes the positions of the rows after it.
+  const outdatedRows = workspace.firstRejected === undefined ? detector.outdatedRows : []
+  if (isConfirmed) return { ...result, shift: { isConfirmed, idField, outdatedRows: [] } }
+  if (detector.evidence === undefined) return result
+  const hasOutdated = detector.outdatedRows.length > 0
+  const mayRepeat = !detector.defersEqual && (detector.lacksIds || hasOutdated)
   // A busy API grows during every reading.
-  const isUsual = hasOnlyGrown && earlier?.hasGrown === true && outdatedRows.length === 0
+  const isUsual = hasOnlyGrown && (position as Repeats | undefined)?.hasGrown === true && !hasOutdated
   workspace[isUsual ? 'log' : 'warn'](
     `The listing changed while it was read (${detector.evidence}), so records may be missing until the next run, which reads these pages again${mayRepeat ? '. This run may have read a record twice' : ''}`,
   )
-  // A rejected row changes the positions of the rows after it.
-  return {
-    ...result,
-    shift: {
-      isUnproven: hasOnlyGrown,
-      idField,
-      outdatedRows: workspace.firstRejected === undefined ? outdatedRows : [],
-    },
-  }
+  return { ...result, shift: { idField, outdatedRows } }
 }
 
 async function addChildren(
@@ -163,7 +209,7 @@ async function readChildren(
     }
     if (detector.evidence === undefined) return children
     repeats = detector.repeats
-    if (reading < childReadings) continue
+    if (reading < listingTries) continue
     const report = detector.hasOnlyGrown && detector.outdatedRows.length === 0 ? 'warn' : 'alertOfLoss'
     workspace[report]("A parent's listing kept changing while it was read, so records may be missing")
     workspace.log(`The changing listing is ${url.pathname}`)

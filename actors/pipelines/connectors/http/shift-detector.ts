@@ -107,6 +107,16 @@ export class ShiftDetector {
     return this.#seen.size === 0 && !this.#hasSharedIds
   }
 
+  /** Whether a record came again unchanged, and was left out. */
+  get hasDeferred(): boolean {
+    return this.#hasDeferred
+  }
+
+  /** What stays the same when a record is edited, if it has an id. */
+  identityOf(record: unknown): unknown {
+    return this.#idOf(record) ?? [record]
+  }
+
   /** Call it before `add`. If a repeated record is no longer on its earlier page, it has moved and is no second record. */
   async checkForMove({ url, records }: Batch, listing: Pick<Listing, 'reread'>): Promise<void> {
     if (this.#defersEqual || this.#hasSharedIds) return

@@ -153,3 +153,65 @@ test.for([
     ),
   ).toBe(isNone ? 1 : 'connector-failed')
 })
+
+const stylesOfPaging = {
+  offset: [{ offsetParam: 'p' }, (place) => Number(place)],
+  page: [{ pageParam: 'p' }, (place) => Number(place) * 3],
+  token: [{ next: 'next_cursor', tokenParam: 'p' }, (place) => Number(place.replace('t', ''))],
+}
+
+/** An API of tickets that calls `change` before it answers. */
+async function ticketSource(style, order, change) {
+  const [paging, skipOf] = stylesOfPaging[style]
+  let count = 0
+  const records = []
+  const add = () => records.push({ id: ++count, at: new Date(Date.UTC(2020, 0, count)).toISOString() })
+  while (count < 9) add()
+  const url = await api(({ url: { searchParams } }) => {
+    const skip = skipOf(searchParams.get('p') ?? '0')
+    change({ records, add, skip })
+    const since = Date.parse(searchParams.get('since') ?? '2000')
+    const all = records.filter(({ at }) => Date.parse(at) >= since).toSorted((a, b) => order * (a.id - b.id))
+    const items = all.slice(skip, skip + 3)
+    return style === 'token'
+      ? { items, next_cursor: all.length > skip + 3 ? `t${skip + 3}` : null }
+      : { items }
+  })
+  return { records, source: { connector: 'http', url, cursor: 'at', cursorParam: 'since', ...paging } }
+}
+
+test.for(Object.keys(stylesOfPaging).flatMap((style) => [1, -1].map((order) => [style, order])))(
+  'every record that stays arrives once, with %s paging in the order %i, while others come and go in every run',
+  async ([style, order]) => {
+    const random = seededRandom(style.length + order)
+    let isQuiet = false
+    const { records, source } = await ticketSource(style, order, ({ records: all, add, skip }) => {
+      if (isQuiet) return
+      if (skip === 0) for (let added = 0; added < 4; added++) add()
+      // One of the newest records, so that it is often on a page that this run has read.
+      else if (random() < 0.3) all.splice(-1 - Math.floor(random() * 5), 1)
+    })
+    const { read } = project()
+    const ids = []
+    let checkpoint
+    for (let run = 0; run < 8; run++) {
+      isQuiet = run === 7
+      const result = await read(source, { checkpoint, loadId: `run${run}` }).catch((fault) => {
+        expect(fault.message).toContain('during each of 3 readings')
+        return { rows: [], checkpoint }
+      })
+      checkpoint = result.checkpoint
+      ids.push(...result.rows.map(({ id }) => id))
+    }
+    expect(records.filter(({ id }) => !ids.includes(id))).toEqual([])
+    expect(new Set(ids).size).toBe(ids.length)
+  },
+)
+
+test('a run fails if a record leaves its first page during every reading', async () => {
+  const { source } = await ticketSource('offset', -1, ({ records, add, skip }) => {
+    if (skip === 0) add()
+    if (skip === 3) records.pop()
+  })
+  await expect(project().read(source)).rejects.toThrow('during each of 3 readings')
+})

@@ -117,10 +117,14 @@ test.each(
   const onBug = (bug) => bugs.push(bug)
   subscribe('troupe:bug', onBug)
   onTestFinished(() => void unsubscribe('troupe:bug', onBug))
-  const ref = kind === 'plain actor' ? await cluster.through(node.spawn(sleeper, 'sleeper')) : node.entity(plan, 'a')
+  const ref =
+    kind === 'plain actor' ? await cluster.through(node.spawn(sleeper, 'sleeper')) : node.entity(plan, 'a')
   const options = { timeoutMs: 600_000, ...(kind === 'keyed ask' && { idempotencyKey: 'once' }) }
   if (kind === 'timer') await ask('a', 'begin', 'hang')
-  else ref.ask(kind === 'read-only handler' ? 'peek' : 'renew', 'hang', options).catch((fault) => said.push(fault.toJSON()))
+  else
+    ref
+      .ask(kind === 'read-only handler' ? 'peek' : 'renew', 'hang', options)
+      .catch((fault) => said.push(fault.toJSON()))
   await cluster.advance(40_000)
   await call(`stuck ${action}`, { id: (await call('stuck ls')).hung[0].id })
   await cluster.advance(100)
