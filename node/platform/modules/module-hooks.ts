@@ -1,7 +1,7 @@
 // Module hooks that resolve `troupe` to the running instance, wherever the importing file is, and load TypeScript.
 import module from 'node:module'
 import { familyModule } from './families.ts'
-import { resetCompiler } from './typescript/compile.ts'
+import { noteLoading, resetCompiler } from './typescript/compile.ts'
 import { loadTypeScript } from './typescript/load-hook.ts'
 import { compiledModules } from './typescript/module-kinds.ts'
 import { belongsToOtherLoader, isRequire } from './typescript/other-loaders.ts'
@@ -12,11 +12,13 @@ import type { ModuleHooks, ResolveHookSync } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
+const ownFolder = new URL('../../../', import.meta.url).href
 const ownModules: ReadonlyMap<string, string> = new Map([
   ['troupe', new URL(`../../../index.${extension}`, import.meta.url).href],
   ['troupe/testing', new URL(`../../../scenarios/testing/index.${extension}`, import.meta.url).href],
   ['troupe/chaos', new URL(`../../../scenarios/chaos/index.${extension}`, import.meta.url).href],
   ['troupe/client', new URL(`../../client/index.${extension}`, import.meta.url).href],
+  ['troupe/tables', new URL(`../tables/index.${extension}`, import.meta.url).href],
 ])
 
 /** The URL of `troupe` or `troupe/NAME` in this instance. */
@@ -63,6 +65,8 @@ export async function importUserModule(url: string): Promise<Record<string, unkn
 }
 
 const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
+  // Troupe loads parts of itself late, such as the commands, and no actor is to blame for that time.
+  if (context.parentURL?.startsWith(ownFolder) === true) noteLoading()
   const isDelegated = belongsToOtherLoader(context)
   const resolveOwn: typeof nextResolve = (one, itsContext) => {
     const url = ownModule(one)

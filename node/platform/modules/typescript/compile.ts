@@ -51,6 +51,11 @@ export function whileCompiling<T>(work: () => T): T {
   }
 }
 
+/** Counts a step in loading modules as progress of the thread. */
+export function noteLoading(): void {
+  whileCompiling(() => undefined)
+}
+
 /** Frees memory, and makes the next load notice edits of settings and types. */
 export function resetCompiler(): void {
   checkedInputs.clear()
