@@ -30,10 +30,10 @@ test('the session at the console kills an actor, moves it, and outlasts its node
     for (const line of session.filter((one) => one.startsWith('> '))) {
       shell.stdin.write(`${line.slice(2)}\n`)
       if (!line.startsWith('> local kill')) continue
-      // The README says to wait for the takeover.
+      // The README says to wait for the takeover. The console is a node too, and may be chosen.
       await expect.poll(() => output, { timeout: 150_000 }).toContain('is killed')
       const homes = () => (shell.stdin.write('homes\n'), output.split('is killed')[1])
-      await expect.poll(homes, { interval: 1_000, timeout: 60_000 }).toMatch(/^shop +n[13] +\d/m)
+      await expect.poll(homes, { interval: 1_000, timeout: 60_000 }).toMatch(/^shop +(n1|n3|console) +\d/m)
     }
   } finally {
     shell.stdin.end()
