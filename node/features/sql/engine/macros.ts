@@ -24,4 +24,8 @@ export const macros: readonly string[] = [
     (name) => String.raw`${name}(json, path) AS system.main.json_extract_string(
       CASE WHEN regexp_matches(path::VARCHAR, '\$(date|bigint|number|undefined)') THEN json::JSON ELSE ${untagged}::JSON END, path)`,
   ),
+  // These would give null for a tagged value.
+  ...['json_transform', 'from_json'].map(
+    (name) => `${name}(json, structure) AS system.main.json_transform(${untagged}::JSON, structure)`,
+  ),
 ]

@@ -14,6 +14,8 @@ export interface WrittenCasts {
   readonly all: ReadonlySet<unknown>
   /** Those that are whole columns of the result. */
   readonly selected: ReadonlySet<unknown>
+  /** Those written as `try_cast`. */
+  readonly tried: ReadonlySet<unknown>
 }
 
 /** These pass a value on, without looking into it. */
@@ -64,9 +66,10 @@ export function checkPlan(plan: unknown, casts: WrittenCasts, advice: readonly C
     if (isJson(operand) && !isJson(cast)) {
       const isWritten = (isToText ? casts.selected : casts.all).has(location)
       if (!isWritten && !readsJson(parent)) refuse('computes with', operand)
-      // A stored date has a tag, which a cast does not understand.
+      // A stored date or bigint has a tag, which a cast does not understand: it fails, or with try_cast gives null.
+      if (casts.tried.has(location)) refuse('uses try_cast on', operand)
       if (/^(TIME|DATE)/.test(String(typeOf(cast)['id']))) refuse('takes a time from', operand)
-    } else if (isToText && !isJson(cast) && typeOf(operand)['id'] === 'DOUBLE' && !casts.all.has(location)) {
+    } else if (isToText && !isJson(cast) && typeOf(operand)['id'] === 'DOUBLE') {
       const column = adviceOn(operand, 'number').find(({ isDeclared }) => !isDeclared)
       if (column !== undefined)
         throw new EngineError(

@@ -38,7 +38,9 @@ export class TypeCheck {
     const tree = /::|cast/i.test(text) ? await treeOf(connection, 'sql', literal) : {}
     const [statement] = (tree['statements'] ?? []) as { node: PlanNode }[]
     const selected = (statement?.node['select_list'] ?? []) as PlanNode[]
-    checkPlan(plan, { all: castLocations(nodesIn(tree)), selected: castLocations(selected) }, advice)
+    const nodes = nodesIn(tree)
+    const tried = castLocations(nodes.filter((node) => node['try_cast'] === true))
+    checkPlan(plan, { all: castLocations(nodes), selected: castLocations(selected), tried }, advice)
     if (this.#passed.size >= passedMost) this.#passed.clear()
     this.#passed.add(key)
     return await run()

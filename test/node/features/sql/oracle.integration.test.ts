@@ -121,6 +121,16 @@ const valueQuestions: Question[] = [
     ['string', 'integer', 'bigint'],
   ],
   [
+    "select 'INV-' || @::varchar as v from thing order by _key",
+    (rows) => rows.map(({ value }) => (value === null ? null : `INV-${value}`)),
+    ['string', 'integer', 'bigint'],
+  ],
+  [
+    'select try_cast(@ as double) as v from thing order by _key',
+    (rows) => rows.map(({ value }) => (value === null ? null : Number(value))),
+    ['number', 'integer', 'bigint'],
+  ],
+  [
     "select 'INV-' || max(@) as v from thing",
     (rows) => [
       present(rows).length === 0 ? null : `INV-${Math.max(...present(rows).map(({ value }) => value))}`,
@@ -269,6 +279,9 @@ test('an undeclared value can be selected, tested for null, cast and passed to J
     ["select json_extract_string(meta, 'id') as v from thing where _key = 'a'", ['5']],
     ["select meta ->> '/due/$date' as v from thing where _key = 'a'", [due.toISOString()]],
     ["select tags ->> 0 as v from thing where _key = 'a'", ['x']],
+    ["select try_cast(meta ->> 'id' as double) as v from thing order by _key", [5, null]],
+    [`select json_transform(meta, '{"id":"BIGINT"}').id as v from thing order by _key`, [5, null]],
+    [`select from_json(meta, '{"due":"TIMESTAMP"}').due as v from thing order by _key`, [due, null]],
     ['select coalesce(bid, tags) as v from thing order by _key', [90, []]],
     ['select arg_max(tags, n) as v from thing', [[]]],
     ['select list(bid order by n) as v from thing', [[90, null]]],
