@@ -98,6 +98,7 @@ test.each([
   ['id,since\na,01/02/2026\n', /line 2.*two ways/],
   ['id;credit\na;1.234\n', /line 2.*two ways/],
   ['id,credit\na,"1,234"\n', /line 2.*two ways/],
+  ['id,points\na,25.000\n', /line 2.*two ways/],
   ['id,credit\na,1.5\nb,"2,5"\n', /line 3.*no number/],
   ['id,credit\na,5%\n', /no number/],
   ['id,credit\na,9007199254740993\n', /more digits/],

@@ -8,7 +8,7 @@ import { initialFields } from '../../../../../runtime/definitions/sql-tables.ts'
 import { toExactJson } from '../../../../../transports/codec/exact-json.ts'
 import { decodeText } from '../../../../platform/text-encoding.ts'
 import { fileRefused, looseName, readTable } from './flat-table.ts'
-import { cellValue, jsonValue, targetIn } from './flat-values.ts'
+import { cellValue, isWhole, jsonValue, targetIn } from './flat-values.ts'
 import type { ActorDefinition } from '../../../../../runtime/definitions/definition.ts'
 import type { ReadLine } from '../../../../journal/import-export/export-file.ts'
 import type { FlatTable } from './flat-table.ts'
@@ -157,7 +157,10 @@ function notationOf(table: FlatTable, fields: readonly Field[]): Notation {
       if (differ(doubt) && !doubts.some((one) => one.field === field)) doubts.push(doubt)
     }
   // With commas between the columns, and in JSON, a point is a decimal point unless a value shows otherwise.
-  if ((table.delimiter ?? ',') === ',' && !doubts.some(({ cell }) => /\d,\d{3}/.test(String(cell))))
+  // Nobody writes a whole number with a fraction, so "25.000" in such a field stays in doubt.
+  const mayGroup = ({ cell, field }: (typeof doubts)[number]): boolean =>
+    /\d,\d{3}/.test(String(cell)) || (isWhole(field.target) && /\d\.000/.test(String(cell)))
+  if ((table.delimiter ?? ',') === ',' && !doubts.some(mayGroup))
     possible = possible.filter(({ mark }) => mark === possible[0]?.mark)
   const doubt = doubts.find(({ values }) => differIn(values, possible))
   if (doubt === undefined) return possible[0] as Notation

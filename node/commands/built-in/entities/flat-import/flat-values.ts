@@ -44,6 +44,10 @@ function kindOf({ kind, initial }: Target): ColumnKind | undefined {
   return initial instanceof Date ? 'date' : undefined
 }
 
+export function isWhole(target: Target): boolean {
+  return kindOf(target) === 'integer' || kindOf(target) === 'bigint'
+}
+
 /** @returns undefined for an empty cell, whose field keeps its default @throws {TypeError} */
 export function cellValue(text: string, target: Target, notation: Notation): unknown {
   const kind = kindOf(target)
