@@ -51,10 +51,7 @@ function layerProblem(path: string, one: Import): string | undefined {
     const theirs = rank(topLayers, to[0])
     if (theirs < 0 || theirs >= rank(topLayers, from[0])) return 'the import does not go down the layers'
     const isUserCode = /^(actors|scenarios\/(?!(testing|stage|sim|chaos|demo)\/))/.test(path)
-    const isTableReader = target.startsWith('node/platform/tables/')
-    return isUserCode && specifier.startsWith('.') && !isTableReader
-      ? 'the import bypasses the public API'
-      : undefined
+    return isUserCode && specifier.startsWith('.') ? 'the import bypasses the public API' : undefined
   }
   if (target.startsWith('runtime/cluster/') && from[1] !== 'cluster') return 'the kernel imports the cluster'
   const isCommitStatus = /\/commit-status\/(?!commit-reads\.ts)/.test(target)

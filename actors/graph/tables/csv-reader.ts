@@ -3,12 +3,11 @@ import { DeclaredColumns, isDeclaredKey } from './declared-columns.ts'
 import { findHeader } from './header.ts'
 import { InferredColumns } from './inferred-columns.ts'
 import { ColumnSums, isSubtotal, mayBeTotal } from './totals.ts'
-import { forEachRow, tableEnd } from '../../../node/platform/tables/csv.ts'
-import { isUnitsRow, repeatsHeader } from '../../../node/platform/tables/layout.ts'
+import { forEachRow, isUnitsRow, repeatsHeader, tableEnd } from 'troupe/tables'
 import type { TableDeclarations } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
-import type { CsvRow } from '../../../node/platform/tables/csv.ts'
+import type { CsvRow } from 'troupe/tables'
 
 /** This many rows at each end of a long table decide where its records end. */
 const sampleRows = 5_000

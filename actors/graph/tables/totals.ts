@@ -1,5 +1,5 @@
 // Tells a row of totals from a record with a name such as "Total".
-import { totalLabel } from '../../../node/platform/tables/layout.ts'
+import { totalLabel } from 'troupe/tables'
 
 /** Totals may be computed from more digits than the cells show. */
 const roundingShare = 0.001

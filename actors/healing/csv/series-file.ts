@@ -1,18 +1,20 @@
 // Reads a time series from CSV, detecting its separator, header and number and date formats.
 import { Fault } from 'troupe'
 import { errorText } from '../../shared/values.ts'
-import { fromDayNumbers, parseNumber, parseTime } from '../../../node/platform/tables/cells.ts'
-import { decodeText } from '../../shared/text/encoding.ts'
 import {
   announcedDelimiter,
   delimiters,
+  fromDayNumbers,
+  isUnitsRow,
+  parseNumber,
   parseRows,
+  parseTime,
   regularity,
   tableEnd,
-} from '../../../node/platform/tables/csv.ts'
-import { isUnitsRow, totalLabel } from '../../../node/platform/tables/layout.ts'
-import type { CsvRow } from '../../../node/platform/tables/csv.ts'
-import type { DateOrder, DecimalMark } from '../../../node/platform/tables/cells.ts'
+  totalLabel,
+} from 'troupe/tables'
+import { decodeText } from '../../shared/text/encoding.ts'
+import type { CsvRow, DateOrder, DecimalMark } from 'troupe/tables'
 
 export interface SeriesOptions {
   readonly column?: string | undefined

@@ -1,7 +1,7 @@
 // Adds to each notation the SQL that converts its values.
-import { localDigits, notations as patterns, nullWords } from '../../../node/platform/tables/notations.ts'
+import { localDigits, notations as patterns, nullWords } from 'troupe/tables'
 import { instantType, quoteText } from './columns.ts'
-import type { Notation as Pattern } from '../../../node/platform/tables/notations.ts'
+import type { Notation as Pattern } from 'troupe/tables'
 
 export interface Notation extends Pattern {
   /** SQL that rewrites a matching value so that it can be cast. */

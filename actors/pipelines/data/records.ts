@@ -1,5 +1,5 @@
 // Builds a table from JavaScript objects whose keys and types may vary.
-import { nullWords } from '../../../node/platform/tables/notations.ts'
+import { nullWords } from 'troupe/tables'
 import { checkColumnCount, familyOf, quoteName, tableColumnsMax, uniqueNames } from './columns.ts'
 import { isExactNumber, isRecord, parseDataJson, stringifyMarked } from './json.ts'
 import { typeColumns } from './typing.ts'

@@ -13,7 +13,7 @@ import {
   scaleOf,
 } from './columns.ts'
 import { declaredAmounts, isBlank, trimmed } from './notations.ts'
-import { nullWords } from '../../../node/platform/tables/notations.ts'
+import { nullWords } from 'troupe/tables'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
 import type { DecimalSpelling } from './decimal-spelling.ts'

@@ -6,10 +6,11 @@ import { Fault } from 'troupe'
 import {
   announcedDelimiter,
   delimiters,
+  isFilled,
+  mostCommon,
   regularity,
   tolerantOptions,
-} from '../../../node/platform/tables/csv.ts'
-import { isFilled, mostCommon } from '../../../node/platform/tables/layout.ts'
+} from 'troupe/tables'
 import { quoteText } from '../data/columns.ts'
 import { Standardizer } from './csv-standardizer.ts'
 import type { Workspace } from '../data/workspace.ts'

@@ -1,6 +1,6 @@
 // Recognizes the error message with which an interrupted export ends, so that it is not skipped as a footer.
 import { Fault } from 'troupe'
-import { hasOnlyFirstCell } from '../../../node/platform/tables/layout.ts'
+import { hasOnlyFirstCell } from 'troupe/tables'
 import type { TextRow } from '../data/columns.ts'
 
 /** Each matches only at the start, because a note may mention errors: "Margin of error: 3 %". */

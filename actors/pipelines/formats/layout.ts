@@ -12,7 +12,7 @@ import {
   isValue,
   repeatsHeader,
   totalLabel,
-} from '../../../node/platform/tables/layout.ts'
+} from 'troupe/tables'
 import { footerAnswers } from '../data/question.ts'
 import { checkNoError } from './error-footer.ts'
 import { SeriesFooter } from './series-footer.ts'

@@ -1,6 +1,6 @@
 // Tells a total from a record at the end of a file in a series, where only some files may have the footer.
 import { Fault } from 'troupe'
-import { hasOnlyFirstCell, isFilled, isNoteRow, totalLabel } from '../../../node/platform/tables/layout.ts'
+import { hasOnlyFirstCell, isFilled, isNoteRow, totalLabel } from 'troupe/tables'
 import type { TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 

@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { familyOf, quoteName, scan, toText } from '../data/columns.ts'
 import { footerAnswers } from '../data/question.ts'
-import { isFilled } from '../../../node/platform/tables/layout.ts'
+import { isFilled } from 'troupe/tables'
 import { amountOf, isSameAmount } from './series-footer.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
