@@ -15,6 +15,7 @@ const entries = [
     ['{node,actors,scenarios}/**/*-entry.ts', 'node/client/**/index.ts', 'actors/*/{index,cli,demo}.ts'],
     { cwd: root },
   ),
+  'node/platform/tables/index.ts',
   'scenarios/testing/index.ts',
   'scenarios/chaos/index.ts',
   'scenarios/chaos/attach/guest.ts',
