@@ -6,6 +6,7 @@ interface ProviderValues {
   readonly type: string
   readonly url: string
   readonly apiKey: string
+  readonly replaces: boolean
 }
 
 interface ModelValues {
@@ -14,13 +15,14 @@ interface ModelValues {
   readonly model: string
   readonly input: number | undefined
   readonly output: number | undefined
+  readonly replaces: boolean
 }
 
-async function addProvider({ name, type, url, apiKey }: ProviderValues): Promise<void> {
+async function addProvider({ name, type, url, apiKey, replaces }: ProviderValues): Promise<void> {
   // Operators can read the settings, so the key goes into the vault. Its name is new, so that it replaces no other.
   const apiKeySecret = apiKey === '' ? undefined : `gateway-${Date.now().toString(36)}`
   if (apiKeySecret !== undefined) await call('secret set', { name: apiKeySecret, value: apiKey })
-  await call('gateway provider set', { name, config: { type, url, apiKeySecret }, new: true }).catch(
+  await call('gateway provider set', { name, config: { type, url, apiKeySecret }, new: !replaces }).catch(
     async (error: unknown) => {
       const isStored = (error as { code?: string }).code === 'gateway-change-incomplete'
       if (apiKeySecret !== undefined && !isStored) await call('secret remove', { name: apiKeySecret })
@@ -29,9 +31,9 @@ async function addProvider({ name, type, url, apiKey }: ProviderValues): Promise
   )
 }
 
-async function addModel({ name, provider, model, input, output }: ModelValues): Promise<void> {
+async function addModel({ name, provider, model, input, output, replaces }: ModelValues): Promise<void> {
   const price = (input ?? output) === undefined ? undefined : { input, output }
-  await call('gateway model set', { name, config: { targets: [{ provider, model, price }] }, new: true })
+  await call('gateway model set', { name, config: { targets: [{ provider, model, price }] }, new: !replaces })
 }
 
 export function Models() {
@@ -61,6 +63,7 @@ export function Models() {
             autoComplete="off"
             hint="It is kept in the vault"
           />
+          <Field label="Replace the provider with this name" name="replaces" type="checkbox" />
         </Form>
       </Card>
       <Card title="Add a model">
@@ -76,6 +79,7 @@ export function Models() {
             min={0}
             hint="A key with a budget can use only models with a price"
           />
+          <Field label="Replace the model with this name" name="replaces" type="checkbox" />
         </Form>
       </Card>
     </Grid>
