@@ -95,9 +95,8 @@ function DayChart({ label, column, days }: DayChartProps): ReactNode {
       <Chart
         label={label}
         times={times}
-        format={(value) =>
-          exact.get(value) ?? textOf(Number(value.toPrecision(15)), { ...column, trimsZeros: true })
-        }
+        format={(value) => exact.get(value) ?? String(value)}
+        formatY={(value) => value.toLocaleString(undefined, { maximumSignificantDigits: 15 })}
         legendTime={dateOf}
         // A short range also has ticks within a day.
         formatX={(atMs) => (new Date(atMs).setHours(0, 0, 0, 0) === atMs ? dateOf(atMs) : '')}

@@ -22,6 +22,8 @@ export interface ChartProps {
   /** Events, drawn as vertical lines and listed in the legend. */
   readonly markers?: readonly Marker[]
   readonly format?: (value: number) => string
+  /** Labels the value axis. Default: `format`. */
+  readonly formatY?: (value: number) => string
   /** Labels the time axis. Default: the time of day. */
   readonly formatX?: (atMs: number) => string
   /** Names the time of the legend's values. */
@@ -42,6 +44,7 @@ export default function Chart({
   series,
   markers,
   format = formatNumber,
+  formatY = format,
   formatX = formatTime,
   legendTime,
   height = 170,
@@ -82,7 +85,7 @@ export default function Chart({
           size: (_, labels) => axisWidthOf(labels),
           ...(format === formatBytes ? { incrs: powersOfTwo } : {}),
           grid: { stroke: themeValue('border'), width: 1 },
-          values: (_, ticks) => ticks.map((tick) => format(tick)),
+          values: (_, ticks) => ticks.map((tick) => formatY(tick)),
         },
       ],
       series: [
