@@ -91,9 +91,9 @@ export function Note({ id, drafts }: { id: string; drafts: Drafts }): ReactNode 
           }
         >
           {renamedTo !== undefined ? (
-            <>
+            <p>
               This note was renamed to <NoteLink id={renamedTo} />.
-            </>
+            </p>
           ) : deletion === undefined ? (
             'This note does not exist, or it was deleted.'
           ) : (
