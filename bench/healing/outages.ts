@@ -70,6 +70,7 @@ export const outages: Readonly<Record<string, Outage>> = {
   },
   async run(node, { call }) {
     const shop = defineWorkflow('shop', (flow) => flow.step('label', call, { retry: { attemptsMax: 1 } }))
+    node.entities(shop)
     return (key) => node.entity(shop, key).ask('start', undefined)
   },
   async start(node, { call }) {

@@ -110,3 +110,13 @@ test('reports a timeout as a warning', async () => {
   const { error, warnings } = await checkDraft({ sql: 'FROM t' }, tables, 1, { timeoutMs: 1 })
   expect([error, warnings]).toEqual([undefined, [expect.stringContaining('did not finish')]])
 })
+
+test('two drafts that are approved under different names write different targets', async () => {
+  const drafts = [await generate({}, { ...report, name: 'twin' }), await generate({}, { ...report, name: 'twin' })]
+  const targets = []
+  for (const [index, name] of ['north', 'twin'].entries()) {
+    await service.call('pipeline approve', { id: drafts[index].id, name })
+    targets.push(/output\/[\w.-]+/.exec(JSON.stringify(await service.call('pipeline show', { name })))[0])
+  }
+  expect(targets).toEqual(['output/north.duckdb', 'output/twin.duckdb'])
+})

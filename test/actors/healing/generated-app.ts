@@ -59,6 +59,7 @@ const parts = {
       const value = await flow.step('call', () => call(job), { retry: { attemptsMax: 1 } })
       return await flow.step('store', () => store(job.id, value))
     })
+    node.entities(workflow)
     return async (job) => {
       if (job.id % 4 > 0) return null
       await node.entity(workflow, `k${job.id}`).ask('start', job)

@@ -1,4 +1,6 @@
 // The incident and health pages in a browser.
+import { governance } from 'troupe/governance'
+import { healing as healingOf } from 'troupe/healing'
 import { expect, test } from 'vitest'
 import { thumbnailCache } from '../../../actors/healing/demo.ts'
 import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
@@ -96,4 +98,18 @@ test('a memory profile leaves out the profiler', async () => {
   const { functions } = await service.node.admin.profile('heap')
   expect(functions).not.toEqual([])
   expect(functions.filter(({ location }) => location.startsWith('node:inspector'))).toEqual([])
+})
+
+test.skipIf(!hasChromium)('the proposal of a repair says that the repair has failed', async () => {
+  await using service = await serveInProcess({ apps: ['healing'], config: { healing: quickHealing } })
+  const loop = healingOf(service.node)
+  loop.addAction({ name: 'vent', risk: 'high', run: () => Promise.reject(new Error('jammed')) })
+  loop.addSensor({ name: 'pressure', read: () => 20, above: 10, actions: [{ action: 'vent' }] })
+  const voting = { status: 'voting', waitingFor: expect.stringContaining('open') }
+  const [{ id }] = (await incidentWith(service.call, 1, voting)).attempts
+  await governance(service.node).vote(id, { voter: 'admin', choice: 'yes' })
+  await incidentWith(service.call, 1, { attempts: [{ outcome: 'failed' }] })
+  await using ui = await openInspector(service, `proposals?id=${id}`)
+  await ui.page.getByText('The proposal was accepted, but the repair has failed.').waitFor()
+  if (process.env['SCREENSHOTS']) await ui.screenshot(`${process.env['SCREENSHOTS']}/failed-repair.png`)
 })

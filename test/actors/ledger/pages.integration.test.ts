@@ -52,7 +52,7 @@ test.skipIf(!hasChromium)('manages access and verifies its record in the browser
   const text = readFileSync(await download.path(), 'utf8')
   for (const [content, verdict] of [
     [text, 'The file is intact'],
-    [text.replace('"ada"', '"eve"'), 'an entry was edited'],
+    [text.replace('after the first checkpoint', 'before the first checkpoint'), 'an entry was edited'],
   ]) {
     await page
       .getByLabel('Export or proof')

@@ -79,6 +79,9 @@ test.skipIf(python === undefined)(
     ])
     expect(new Set(results.map(messageIdOf)).size).toBe(2)
     expect(results[0]).toContain('https://example.com/#/pipeline-reports')
+    // Both runs have read the same rows as the first.
+    const subjects = new Set(results.map((mail) => /^Subject: (.*)/m.exec(mail)?.[1]))
+    expect([...subjects]).toEqual([expect.stringMatching(/^Sales by city: unchanged since \d{4}-/)])
     files.put('mailed.xlsx', workbookOf(results[0]!))
     expect((await files.read({ path: 'mailed.xlsx' })).rows).toEqual(totals)
   },
@@ -175,8 +178,8 @@ test('a rerun that keeps the rows of a source has their time', async () => {
   const failedMs = Date.now()
   await upload('late.csv', 'id\n1\n')
   await service.call('pipeline rerun', { name: 'sales', run: 1, wait: true })
-  const [{ asOf }] = await service.call('pipeline results')
-  expect(Date.parse(asOf)).toBeLessThan(failedMs)
+  const [{ sources }] = await service.call('pipeline results')
+  expect(Date.parse(sources.find(({ name }) => name === 'orders').changed)).toBeLessThan(failedMs)
 })
 
 test.skipIf(!hasChromium)(

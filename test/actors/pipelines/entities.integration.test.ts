@@ -148,3 +148,22 @@ test('follows fields that change their type, and refuses to continue a lost tabl
   rmSync(local.path(table.path))
   expect(JSON.stringify(await sync())).toContain('lacks the rows of earlier runs')
 })
+
+const upsertsOnly = `SELECT _key, 1 AS amount FROM a WHERE _change = 'upsert'`
+
+test.for([
+  ['SELECT _key, 1 AS amount FROM a', 'rows-lost'],
+  [upsertsOnly, undefined],
+])('a captured delete becomes no message after %s', async ([sql, code]) => {
+  await using source = await serveInProcess({ apps: [app] })
+  await using target = await serveInProcess({ apps: [app] })
+  const local = project()
+  const write = { ...endpointOf(target), message: 'add', entityKey: '_key' }
+  const run = (query) =>
+    local.run({ tasks: { a: { read: endpointOf(source) }, b: { inputs: ['a'], sql: query }, c: { inputs: ['b'], write } } })
+  await source.node.entity(order, 'gone').ask('add', { amount: 1 })
+  expect((await run(upsertsOnly)).status).toBe('succeeded')
+  await source.call('erase', { actor: 'order/gone' })
+  expect((await run(sql)).fault?.code).toBe(code)
+  expect((await local.read(endpointOf(target))).rows.slice(1)).toMatchObject([{ _key: 'gone', total: 1 }])
+})
