@@ -19,6 +19,7 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   /** The schema of an app command's result, or of each record. */
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
+  /** @internal */
   readonly listing?: Listing<I, D>
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined
@@ -38,6 +39,7 @@ interface Single<I, D, X> {
   readonly answers?: 'once'
   /** Runs it on the nodes that its `node` parameter selects. */
   readonly across?: FanOut<I, D>
+  /** @internal */
   readonly listing?: Listing<I, D>
   /** The result must be JSON-serializable. */
   run(input: I, context: X): D | Promise<D>

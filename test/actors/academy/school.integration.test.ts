@@ -151,17 +151,20 @@ test.skipIf(!hasChromium)(
   },
 )
 
-test.skipIf(!hasChromium)("a pupil who follows a class's link, and registers from the sign-in page, is in the class", async () => {
-  await using school = await startAcademy()
-  const { code } = await school.call('academy class create', { name: '8A' })
-  await using ui = await openInspector({ url: school.url }, `academy-join?code=${code}`)
-  const { page } = ui
-  await page.getByRole('main').getByRole('link', { name: 'Sign in' }).click()
-  await page.getByRole('link', { name: 'Register as a pupil' }).click()
-  await page.getByLabel('Join code').waitFor()
-  await page.getByLabel('User name').fill('olga')
-  await page.getByLabel('Password').fill(password)
-  await click(ui, 'Register')
-  await page.getByLabel('Lesson code').waitFor()
-  expect(await school.call('academy class show', { name: '8A' })).toMatchObject([{ name: 'olga' }])
-})
+test.skipIf(!hasChromium)(
+  "a pupil who follows a class's link, and registers from the sign-in page, is in the class",
+  async () => {
+    await using school = await startAcademy()
+    const { code } = await school.call('academy class create', { name: '8A' })
+    await using ui = await openInspector({ url: school.url }, `academy-join?code=${code}`)
+    const { page } = ui
+    await page.getByRole('main').getByRole('link', { name: 'Sign in' }).click()
+    await page.getByRole('link', { name: 'Register as a pupil' }).click()
+    await page.getByLabel('Join code').waitFor()
+    await page.getByLabel('User name').fill('olga')
+    await page.getByLabel('Password').fill(password)
+    await click(ui, 'Register')
+    await page.getByLabel('Lesson code').waitFor()
+    expect(await school.call('academy class show', { name: '8A' })).toMatchObject([{ name: 'olga' }])
+  },
+)

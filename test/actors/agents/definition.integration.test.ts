@@ -112,7 +112,10 @@ test('reports a timeout as a warning', async () => {
 })
 
 test('two drafts that are approved under different names write different targets', async () => {
-  const drafts = [await generate({}, { ...report, name: 'twin' }), await generate({}, { ...report, name: 'twin' })]
+  const drafts = [
+    await generate({}, { ...report, name: 'twin' }),
+    await generate({}, { ...report, name: 'twin' }),
+  ]
   const targets = []
   for (const [index, name] of ['north', 'twin'].entries()) {
     await service.call('pipeline approve', { id: drafts[index].id, name })

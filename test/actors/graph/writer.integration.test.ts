@@ -107,19 +107,22 @@ test.skipIf(!hasChromium)(
   },
 )
 
-test.skipIf(!hasChromium)('a tab that has undone its deletion offers no Undo when another renames the note', async () => {
-  await using service = await serveInProcess({ apps: ['graph'], config: { graph: { name: 'laptop' } } })
-  await service.call('graph put', { id: 'Plan', text: 'first' })
-  await using ui = await openInspector(service, 'graph?note=Plan')
-  const button = (name) => ui.page.getByRole('button', { name, exact: true })
-  await button('Delete').click()
-  await button('Undo').click()
-  await button('Edit').waitFor()
-  await service.call('graph put', { id: 'Plan', text: 'first and later' })
-  await service.call('graph rename', { id: 'Plan', to: 'Roadmap' })
-  await ui.page.getByText('This note was renamed to').waitFor()
-  if (process.env['SCREENSHOTS']) await ui.screenshot(join(process.env['SCREENSHOTS'], 'renamed.png'))
-  expect(await button('Undo').count()).toBe(0)
-  await ui.page.getByRole('link', { name: 'Roadmap' }).first().click()
-  await ui.page.getByText('first and later').first().waitFor()
-})
+test.skipIf(!hasChromium)(
+  'a tab that has undone its deletion offers no Undo when another renames the note',
+  async () => {
+    await using service = await serveInProcess({ apps: ['graph'], config: { graph: { name: 'laptop' } } })
+    await service.call('graph put', { id: 'Plan', text: 'first' })
+    await using ui = await openInspector(service, 'graph?note=Plan')
+    const button = (name) => ui.page.getByRole('button', { name, exact: true })
+    await button('Delete').click()
+    await button('Undo').click()
+    await button('Edit').waitFor()
+    await service.call('graph put', { id: 'Plan', text: 'first and later' })
+    await service.call('graph rename', { id: 'Plan', to: 'Roadmap' })
+    await ui.page.getByText('This note was renamed to').waitFor()
+    if (process.env['SCREENSHOTS']) await ui.screenshot(join(process.env['SCREENSHOTS'], 'renamed.png'))
+    expect(await button('Undo').count()).toBe(0)
+    await ui.page.getByRole('link', { name: 'Roadmap' }).first().click()
+    await ui.page.getByText('first and later').first().waitFor()
+  },
+)

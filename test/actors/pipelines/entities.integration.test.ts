@@ -160,7 +160,13 @@ test.for([
   const local = project()
   const write = { ...endpointOf(target), message: 'add', entityKey: '_key' }
   const run = (query) =>
-    local.run({ tasks: { a: { read: endpointOf(source) }, b: { inputs: ['a'], sql: query }, c: { inputs: ['b'], write } } })
+    local.run({
+      tasks: {
+        a: { read: endpointOf(source) },
+        b: { inputs: ['a'], sql: query },
+        c: { inputs: ['b'], write },
+      },
+    })
   await source.node.entity(order, 'gone').ask('add', { amount: 1 })
   expect((await run(upsertsOnly)).status).toBe('succeeded')
   await source.call('erase', { actor: 'order/gone' })

@@ -151,18 +151,22 @@ test.skipIf(!hasChromium)('a failing model is shown, and a taken name is refused
   await page.getByText('Secret stored').waitFor()
 })
 
-test.skipIf(!hasChromium)('totals of 150 million are readable, and an error row stops the run for a decision', async () => {
-  await using service = await serveInProcess({ apps: ['pipelines'] })
-  const days = Array.from({ length: 40 }, (_, day) => new Date(Date.UTC(2026, 0, day + 1)).toISOString().slice(0, 10))
-  const rows = days.map((day, index) => `north;${day};${110_000_000 + index * 1_000_000}`)
-  const upload = (name, lines) =>
-    service.call('pipeline upload', { file: { name, text: ['shop;paid;amount', ...lines, ''].join('\n') } })
-  await upload('s_1.csv', rows)
-  await service.call('pipeline save', { definition })
-  await service.call('pipeline run', { name: 'sales', wait: true })
-  await using ui = await openInspector(service, 'pipeline-reports')
-  const { page } = ui
-  await page.addInitScript(`{
+test.skipIf(!hasChromium)(
+  'totals of 150 million are readable, and an error row stops the run for a decision',
+  async () => {
+    await using service = await serveInProcess({ apps: ['pipelines'] })
+    const days = Array.from({ length: 40 }, (_, day) =>
+      new Date(Date.UTC(2026, 0, day + 1)).toISOString().slice(0, 10),
+    )
+    const rows = days.map((day, index) => `north;${day};${110_000_000 + index * 1_000_000}`)
+    const upload = (name, lines) =>
+      service.call('pipeline upload', { file: { name, text: ['shop;paid;amount', ...lines, ''].join('\n') } })
+    await upload('s_1.csv', rows)
+    await service.call('pipeline save', { definition })
+    await service.call('pipeline run', { name: 'sales', wait: true })
+    await using ui = await openInspector(service, 'pipeline-reports')
+    const { page } = ui
+    await page.addInitScript(`{
     const { fillText } = CanvasRenderingContext2D.prototype
     window.leftEdges = {}
     CanvasRenderingContext2D.prototype.fillText = function (text, x, ...rest) {
@@ -170,18 +174,19 @@ test.skipIf(!hasChromium)('totals of 150 million are readable, and an error row 
       fillText.call(this, text, x, ...rest)
     }
   }`)
-  await page.reload()
-  await page.getByRole('img', { name: 'total by day' }).waitFor()
-  await shoot(ui, 'millions')
-  await expect.poll(() => page.evaluate('Object.keys(leftEdges).join(" ")')).toMatch(/1\d0,000,000/)
-  expect(await page.evaluate('Math.min(...Object.values(leftEdges))')).toBeGreaterThanOrEqual(0)
-  expect(await page.locator('tbody tr').first().innerText()).toContain('149000000')
+    await page.reload()
+    await page.getByRole('img', { name: 'total by day' }).waitFor()
+    await shoot(ui, 'millions')
+    await expect.poll(() => page.evaluate('Object.keys(leftEdges).join(" ")')).toMatch(/1\d0,000,000/)
+    expect(await page.evaluate('Math.min(...Object.values(leftEdges))')).toBeGreaterThanOrEqual(0)
+    expect(await page.locator('tbody tr').first().innerText()).toContain('149000000')
 
-  await upload('s_2.csv', ['north;2026-02-10;7', 'Ошибка: превышено время ожидания;;'])
-  await service.call('pipeline run', { name: 'sales', wait: true })
-  await ui.goto('pipelines?name=sales')
-  await page.getByText('s_2.csv, line 3').first().waitFor()
-  await page.getByRole('button', { name: 'Accept this run' }).waitFor()
-  await shoot(ui, 'decision')
-  expect([...(await ui.axe()), ...ui.errors]).toEqual([])
-})
+    await upload('s_2.csv', ['north;2026-02-10;7', 'Ошибка: превышено время ожидания;;'])
+    await service.call('pipeline run', { name: 'sales', wait: true })
+    await ui.goto('pipelines?name=sales')
+    await page.getByText('s_2.csv, line 3').first().waitFor()
+    await page.getByRole('button', { name: 'Accept this run' }).waitFor()
+    await shoot(ui, 'decision')
+    expect([...(await ui.axe()), ...ui.errors]).toEqual([])
+  },
+)

@@ -65,12 +65,15 @@ async function scanNodes(node: CommandNode, scan: Scan): Promise<Scanned> {
   const threads = answers.flatMap(({ node: name, data }) =>
     (data?.parts ?? []).map((part) => Object.assign(part.data, { node: name, thread: part.slot })),
   )
+  const all = threads.flatMap(({ rows, node: name, thread }) =>
+    rows.map((row) => Object.assign(row, { node: name, thread })),
+  )
+  // An actor that has moved between two answers is in both.
+  const actors = [...new Map(all.map((row) => [row.path, row])).values()]
   return {
     threads,
-    actors: threads.flatMap(({ rows, node: name, thread }) =>
-      rows.map((row) => Object.assign(row, { node: name, thread })),
-    ),
-    total: threads.reduce((sum, { total }) => sum + total, 0),
+    actors,
+    total: threads.reduce((sum, { total }) => sum + total, actors.length - all.length),
     incomplete: answers.filter(({ data }) => data?.silent.length !== 0).map((answer) => answer.node),
   }
 }
