@@ -1,12 +1,9 @@
 // Runs the planned checks of .ci/run: gate.ts REPORTS ELAPSED_SECONDS. Without arguments, prints the plan.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { planGate } from './plan.ts'
+import { lastStartOf, planGate } from './plan.ts'
 import { readSource, recentBase } from './repository.ts'
 import { runChecks } from './runner.ts'
-
-/** No optional check starts after this much of .ci/run. */
-const lastStartSeconds = 22 * 60
 
 const source = readSource(recentBase())
 const plan = planGate(source)
@@ -15,13 +12,15 @@ const [reports, elapsed] = process.argv.slice(2)
 if (reports === undefined) {
   process.stdout.write(`${JSON.stringify(plan, undefined, 2)}\n`)
 } else {
+  const seconds = (): number => Number(elapsed) + process.uptime()
   const leftOut = new Set(source.checks)
   for (const part of ['core', 'changed', 'rotating'] as const) {
     process.stdout.write(`\n${part}: ${plan[part].length} planned\n`)
+    const lastStart = lastStartOf(part, seconds())
     await runChecks(plan[part], {
       reports,
       durations: source.durations,
-      mayStart: () => part === 'core' || Number(elapsed) + process.uptime() < lastStartSeconds,
+      mayStart: () => seconds() < lastStart,
       ended({ check, outcome }) {
         leftOut.delete(check)
         if (outcome === 'failed') process.exitCode = 1

@@ -42,6 +42,15 @@ export const changedSecondsMax: number = 6 * 60
 /** The number of checks that run at the same time, unless they need the machine for themselves. */
 export const lanes = 2
 
+/**
+ * The second of the gate, not counting its installs, after which a part starts no further check. That is minute 22, but
+ * a slow machine, whose core ends later, still tests what has changed and gives the rotation a turn.
+ */
+export function lastStartOf(part: keyof Plan, beginSeconds: number): number {
+  const secondsMin = { core: Infinity, changed: 3 * 60, rotating: 60 }
+  return Math.max(22 * 60, beginSeconds + secondsMin[part])
+}
+
 export const isScenario = (check: string): boolean => check.startsWith('scenario ')
 export const isLong = (check: string): boolean => check.endsWith('.long.test.ts')
 export const runsAlone = (check: string): boolean =>

@@ -7,6 +7,7 @@ import {
   changedSecondsMax,
   core,
   costOf,
+  lastStartOf,
   optionalSeconds,
   planGate,
   planLong,
@@ -87,4 +88,10 @@ test('the hosted workflow runs exactly the parts of .ci/long, and only tests tha
   expect(workflow.match(/(?<= )test\/[\w/-]+/g)!.filter((path) => globSync(`${path}*`).length === 0)).toEqual(
     [],
   )
+})
+
+test('optional files start until minute 22, and for some minutes after a core that ends later', () => {
+  const parts = ['core', 'changed', 'rotating'] as const
+  expect(parts.map((part) => lastStartOf(part, 600))).toEqual([Infinity, 1_320, 1_320])
+  expect(parts.map((part) => lastStartOf(part, 2_000))).toEqual([Infinity, 2_180, 2_060])
 })
