@@ -94,6 +94,8 @@ export type { Mount, MountOptions } from './node/server/http/mount/mount-options
 export type { Service, ServiceOptions } from './node/service/service-options.ts'
 export * from './node/features/patterns/index.ts'
 export type { DemoContext } from './node/inspector/demo-context.ts'
+export type { ErasedTenant } from './node/commands/built-in/tenants/erase.ts'
+export type { TenantLine } from './node/commands/built-in/tenants/export.ts'
 export type { NodeAdmin } from './node/commands/node-admin.ts'
 export type {
   ActorPage,

@@ -46,6 +46,8 @@ import { liveCall } from './features/live-views/live-call.ts'
 import { ReplacedStateSweep } from './hosting/entities/sweeps/replaced-state-sweep.ts'
 import { ListedTypes } from './hosting/entities/listed-types.ts'
 import { RevivalSweep } from './hosting/entities/sweeps/revival-sweep.ts'
+import { checkSpawn } from '../runtime/cell/tenants/node-requests.ts'
+import { inAllTenants } from '../runtime/cell/tenants/scope.ts'
 import type { liveServerOf } from './features/live-views/live-server.ts'
 import type { NodeAdmin } from './commands/node-admin.ts'
 import type {
@@ -96,8 +98,10 @@ export class Node implements AsyncDisposable {
   /** Actor operations for the console and inspector. @internal */
   readonly operator: Operator = new Operator()
   /** Statistics and operator actions for the whole cluster. */
-  readonly admin: NodeAdmin = lazyAdmin(async () =>
-    (preloadedAdmin.createAdmin ?? (await import('./commands/create-admin.ts')).createAdmin)(this as never),
+  readonly admin: NodeAdmin = lazyAdmin(
+    () => this.runtime.host,
+    async () =>
+      (preloadedAdmin.createAdmin ?? (await import('./commands/create-admin.ts')).createAdmin)(this as never),
   )
   /** The node's apps and their commands. */
   readonly apps: Apps
@@ -176,6 +180,7 @@ export class Node implements AsyncDisposable {
       cluster: () => this.#cluster,
       hasOtherJournals: () => this.#cluster?.mirrors !== undefined,
       warn: (message) => this.#warn(message),
+      checkReader: (attempt) => this.runtime.host.tenancy?.requireAll(attempt),
     })
   }
 
@@ -259,8 +264,12 @@ export class Node implements AsyncDisposable {
     options?: string | RootOptions,
     ...args: A
   ): Promise<Ref<DefinitionProtocol<H, B>>> {
+    const { tenancy } = this.runtime.host
+    if (tenancy !== undefined) checkSpawn(tenancy, options)
     // The compiled definition does not carry the protocol type.
-    return (await this.spawnRoot({ definition, options, args })) as unknown as Ref<DefinitionProtocol<H, B>>
+    return (await inAllTenants(this.runtime.host, () =>
+      this.spawnRoot({ definition, options, args }),
+    )) as unknown as Ref<DefinitionProtocol<H, B>>
   }
 
   /** Untyped variant of `spawn`. @internal */
@@ -311,6 +320,8 @@ export class Node implements AsyncDisposable {
    * yields a ref.
    */
   find(path: string): Ref | undefined {
+    const { tenancy } = this.runtime.host
+    if (tenancy?.reaches(tenancy.scope, path) === false) return undefined
     const here = this.runtime.find(path)
     if (here !== undefined || this.#coordinator === undefined) return here
     const isKnown =
@@ -408,8 +419,9 @@ export class Node implements AsyncDisposable {
    * await node.query(order, { where: { customer: 'c7', total: { gte: 100 } }, orderBy: 'total', limit: 50 })
    */
   async query<F>(definition: Indexed<F>, query: Query<NoInfer<F>> = {}): Promise<QueryResult<F>> {
+    const limited = this.runtime.host.tenancy?.limitQuery(definition.name, query as Query) ?? query
     this.registerType(definition)
-    return (await this.queries.query(definition.name, query as Query)) as QueryResult<F>
+    return (await this.queries.query(definition.name, limited as Query)) as QueryResult<F>
   }
 
   /**
@@ -424,6 +436,7 @@ export class Node implements AsyncDisposable {
    * the outcome · `move-given-up` cancelled
    */
   async move({ path }: Pick<Ref, 'path'>, to: MoveTarget): Promise<void> {
+    this.runtime.host.tenancy?.check('move', path)
     if (to.node !== undefined && this.#cluster !== undefined)
       await this.#cluster.moves.move(path, to, { signal: to.signal })
     else if (this.#coordinator === undefined || to.thread === undefined) throw noMoveTarget(path)

@@ -1,5 +1,5 @@
 // The main function of a worker: creates its runtime, loads definitions and opens links.
-import { settingsTable } from './hosting/threads/app-settings.ts'
+import { addSettings } from './hosting/threads/app-settings.ts'
 import { CommitFlags } from './hosting/root-moves/thread/commit-flags.ts'
 import { Definitions } from './platform/modules/definitions.ts'
 import { IndexUpdates } from './features/handler-api/index-updates.ts'
@@ -59,7 +59,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     ...contracts,
   })
   inside.hosting?.(runtime.host)
-  Object.assign(settingsTable(runtime.host), request.appSettings)
+  addSettings(runtime.host, request.appSettings)
   const idSecret = new SharedText(request.idSecret)
   runtime.host.idSecret = () => idSecret.get()
   if (request.heldWork !== undefined) runtime.host.heldWork = new HeldWork(request.heldWork)

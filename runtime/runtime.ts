@@ -111,6 +111,7 @@ export class Runtime {
       formatLevel: () => newestFormatLevel,
       idSecret: () => undefined,
       heldWork: undefined,
+      tenancy: undefined,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

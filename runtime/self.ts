@@ -34,6 +34,7 @@ import { uuidOf } from './durable/keys/digest.ts'
 import { strictReply } from './messaging/delivered-value.ts'
 import { resourcesOf } from './cell/resources/resources.ts'
 import { runningResource } from './cell/resources/resource-owner.ts'
+import { withScope } from './cell/tenants/scope.ts'
 import type { BroadcastOptions, Connection } from './definitions/connections.ts'
 import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './protocol/volatile-effect.ts'
@@ -82,6 +83,10 @@ export class ActorSelf implements Self {
 
   get path(): string {
     return this.#cell.path
+  }
+
+  get tenant(): string {
+    return this.#cell.host.tenancy?.tenantAt(this.path) ?? ''
   }
 
   get behaviour(): string {
@@ -156,7 +161,8 @@ export class ActorSelf implements Self {
   async query(definition: unknown, query: unknown = {}): Promise<never> {
     const { host } = alive(this, this.#cell)
     servicesOf(host).registerEntity(compiled(definition), 'query')
-    return (await callNode(host, { type: 'query', definition: compiled(definition).name, query })) as never
+    const request = { type: 'query', definition: compiled(definition).name, query } as const
+    return (await withScope(host.tenancy?.scopeAt(this.path), () => callNode(host, request))) as never
   }
 
   lookup(definitionOrPath: unknown, path?: string): Ref<never> {
@@ -304,6 +310,7 @@ export class ActorSelf implements Self {
   watch(ref: Ref): void {
     const cell = alive(this, this.#cell)
     const local = localRef(ref)
+    cell.host.tenancy?.check('watch', local.path)
     const target = local.cell ?? tryActivate(cell.host, local.path) ?? local.cellOrLast
     const { remoting } = cell.host
     if (remoting !== undefined && (target === undefined || (target.flags & (detached | ended)) !== 0)) {

@@ -27,13 +27,13 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'More about apps',
     '',
-    'build/reads build/rooms build/importing build/simulation build/testing comparison',
+    'build/reads build/tenants build/rooms build/importing build/simulation build/testing comparison',
   ],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
     'Recipes',
     'recipes/',
-    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers tcp-gateway graphql-subscriptions better-auth on-call own-tables python-worker vue-and-svelte',
+    'payments webhooks unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers tcp-gateway graphql-subscriptions better-auth on-call own-tables python-worker vue-and-svelte',
   ],
   [
     'Operate',

@@ -24,6 +24,7 @@ import { userCommands } from './commands/user-commands.ts'
 import { Users } from './users.ts'
 import { Vault } from './vault.ts'
 import { nextExpiry } from './service-tokens.ts'
+import { eraseTenantTokens } from './tenant-tokens.ts'
 import type { App, AppContext } from 'troupe'
 import type { JoinKind } from './external/workloads.ts'
 import type { Services } from './services.ts'
@@ -92,6 +93,7 @@ export const app: App = defineApp({
     warnings: () => warningsOf(state),
     nextTokenExpiry: async () => nextExpiry(await state.replica.cached(), state.replica.clock.wall()),
   }),
+  erase: ({ tenant }, { state }) => tenant !== undefined && eraseTenantTokens(state.replica, tenant),
   routes(http, context) {
     // The roles of other apps are known only now.
     const { oidc, workloads } = context.state

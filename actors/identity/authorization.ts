@@ -32,7 +32,11 @@ export function decide(
 
 /** Whether the caller has the role globally or as `ROLE@PROJECT`. Use it to filter lists; it ignores policies. */
 export function hasProjectRole(node: Node, caller: Caller, role: string, project: string): boolean {
-  return caller.kind !== 'anonymous' && includesRole(node, caller.roles, `${role}@${project}`)
+  return (
+    caller.kind !== 'anonymous' &&
+    caller.tenant === undefined &&
+    includesRole(node, caller.roles, `${role}@${project}`)
+  )
 }
 
 /** Checks a project role and the policies, and audits a denial. Rejects with `auth-required` or `access-denied`. */

@@ -77,7 +77,9 @@ export interface TokenRecord {
   readonly id: string
   readonly kind: 'login' | 'api'
   readonly name: string
-  /** Absent for a service token. */
+  /** Set for a tenant's token, whose `roles` hold only there. */
+  readonly tenant?: string | undefined
+  /** Absent for a service token, and for a tenant's. */
   readonly user?: string | undefined
   /** Absent if the token has all the roles of its user. */
   readonly roles?: readonly string[] | undefined
@@ -149,7 +151,8 @@ export function loginNameOf({ name, login }: Pick<UserRecord, 'name' | 'login'>)
   return login ?? name
 }
 
-function tokenKeys({ user, name, session, membership }: TokenRecord): string[] {
+function tokenKeys({ user, tenant, name, session, membership }: TokenRecord): string[] {
+  if (tenant !== undefined) return [`tenant ${tenant}`]
   if (user === undefined) return ['service', `service ${name}`]
   // Version 0.2.0 did not store the session.
   const sub = session?.sub ?? (membership && user.slice(oidcPrefix.length))

@@ -32,8 +32,8 @@ export function nextExpiry({ tokens }: Records, nowMs: number): TokenRecord | un
 }
 
 /** Deletes a token. A service token leaves its count behind. */
-export function deletion(records: Records, { id, name, user }: TokenRecord): Change[] {
-  if (user !== undefined) return [['tokens', id]]
+export function deletion(records: Records, { id, name, user, tenant }: TokenRecord): Change[] {
+  if ((user ?? tenant) !== undefined) return [['tokens', id]]
   return [
     ['tokens', id],
     ['removedUsers', servicePrefix + name, nextGeneration(records, name)],

@@ -24,7 +24,7 @@ export type TokenInfo = TokenRecord
 export type IssuedToken = TokenInfo & { readonly token: string }
 type TokenRequest = Pick<
   TokenRecord,
-  'kind' | 'name' | 'user' | 'roles' | 'membership' | 'session' | 'createdBy'
+  'kind' | 'name' | 'user' | 'tenant' | 'roles' | 'membership' | 'session' | 'createdBy'
 > & {
   readonly lifetimeMs: number
 }
@@ -111,7 +111,9 @@ export class Tokens {
     await this.#replica.update((records) => {
       check(records)
       key = this.#signingKey(records, currentKey(records, 'token')?.id)
-      const generation = record.user === undefined && { generation: nextGeneration(records, record.name) }
+      const generation = (record.user ?? record.tenant) === undefined && {
+        generation: nextGeneration(records, record.name),
+      }
       record = { ...record, ...generation, keyId: key.id }
       const expired = revocations(records, this.#someExpired(records, createdAt))
       return [...expired, ...makeRoom(records, record), ['tokens', record.id, record]]
@@ -227,6 +229,14 @@ export class Tokens {
     if (token === undefined || token.expiresAt <= this.#replica.clock.wall()) return undefined
     const kind = token.kind === 'login' ? 'user' : 'token'
     const { roles = [], generation = 0, createdAt } = token
+    if (token.tenant !== undefined)
+      return {
+        id: subjectOf(token),
+        kind,
+        roles,
+        tenant: token.tenant,
+        attributes: { tokenId, name: token.name, createdAt },
+      }
     if (token.user === undefined)
       return { id: subjectOf(token), kind, roles, attributes: { tokenId, generation, createdAt } }
     const user = accountOf(records, token.user)
@@ -261,7 +271,9 @@ function makeRoom(records: Records, { kind, user, createdAt }: TokenRecord): Cha
   })
 }
 
-function subjectOf({ user, name }: TokenRecord): string {
+/** Tenants choose the names of their tokens, so a name cannot be part of the id. */
+function subjectOf({ id, user, tenant, name }: TokenRecord): string {
+  if (tenant !== undefined) return `tenant-token:${id}`
   return user ?? servicePrefix + name
 }
 

@@ -10,6 +10,7 @@ import { SecondFactors, hasSecondFactor } from './second-factors.ts'
 import { serviceGeneration, servicePrefix } from './service-tokens.ts'
 import { revocations } from './tokens.ts'
 import { checkPolicies, checkUserName, loadNameCheck, nameTaken, policiesById } from './user-names.ts'
+import { TenantTokens } from './tenant-tokens.ts'
 import type { AppContext, Caller, RateLimiter } from 'troupe'
 import type { Change, UserRecord } from './records.ts'
 import type { Replica } from './store/replica.ts'
@@ -64,6 +65,11 @@ export class Users {
     this.#replica = replica
     this.#tokens = tokens
     this.secondFactors = new SecondFactors(replica)
+  }
+
+  /** The API tokens of a tenant. */
+  tenantTokens(tenant: string): TenantTokens {
+    return new TenantTokens(this.#app.node, this.#replica, this.#tokens, tenant)
   }
 
   /** Oldest first. */

@@ -7,12 +7,16 @@ import { asRefusal, classifyAppFault } from '../../runtime/handlers/look-alikes.
 import { isThenable } from '../../runtime/base/thenable.ts'
 import { changeRefused } from '../features/work-hold.ts'
 import { bodyOfWorkflow } from '../features/workflows/workflow.ts'
+import { tenantIn, withScope } from '../../runtime/cell/tenants/scope.ts'
+import { checkTenantId, isTenantId } from '../../runtime/contracts/tenant-key.ts'
 import type { MarkRef } from './self-checks.ts'
 import type { QueryAccess } from '../features/queries/index.ts'
 import type { Timers } from '../../runtime/contracts/clock.ts'
 import type { Caller } from '../commands/framework/access.ts'
 import type { AccessAttempt, AccessContext, QueryContext, Rule } from './access-rules.ts'
 import type { AppNode } from './app-node.ts'
+import type { Scope } from '../../runtime/cell/tenants/scope.ts'
+import type { TenantEntry } from './tenants/tenants.ts'
 
 /** How long an app's access rule may take before the request is refused. */
 export const accessRuleMsMax = 10_000
@@ -27,6 +31,8 @@ export interface ClientAttempt {
   readonly isSecondDoor?: boolean
   /** Called if a rule consults the very entity that the attempt is about. */
   readonly onSelfReference?: MarkRef | undefined
+  /** For an actor of a tenant: gets the caller with its roles there. */
+  readonly onEntry?: ((caller: Caller) => void) | undefined
 }
 
 /** The rules that offer an operation to anybody. */
@@ -64,14 +70,22 @@ function byPrecedence(a: Rule, b: Rule): number {
  * @returns the rules that allow it; none for an operator
  * @throws {Fault} `auth-required` `access-denied` `service-unavailable`, or what a rule throws
  */
-export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rule[]> {
+export async function decide(node: AppNode, given: ClientAttempt): Promise<Rule[]> {
+  const { access, tenants } = node.apps
+  const { tenancy } = node.runtime.host
+  const tenant = tenancy?.tenantAt(given.path)
+  const entry = tenant === undefined ? undefined : await tenants?.enter(given.caller, tenant)
+  if (entry !== undefined) given.onEntry?.(entry.caller)
+  const attempt = entry === undefined ? given : { ...given, caller: entry.caller }
   const { caller, operation, path, message } = attempt
-  const { access } = node.apps
+  // The message that creates a tenant finds none.
+  const mayCreate =
+    entry?.status === 'unknown' && isTenantId(tenant) && tenancy?.isTenantEntity(path) === true
   if (caller.kind === 'system') return []
   if (node.isHoldingWork && mayChange(node, attempt) && !access.hasRole(caller, 'operate'))
     throw changeRefused()
   const candidates = rulesFor(node, attempt)
-    .filter(({ role }) => access.hasRole(caller, role))
+    .filter((rule) => access.hasRole(caller, rule.role) && holdsIn(node, rule, entry, mayCreate))
     .toSorted(byPrecedence)
   const coded = candidates.find(({ allows }) => allows !== undefined)
   const allowing =
@@ -98,6 +112,13 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   return allowing
 }
 
+/** In a tenant, a global role counts only where the rule says so. That includes a rule whose pattern matches several types. */
+function holdsIn({ apps }: AppNode, rule: Rule, entry: TenantEntry | undefined, mayCreate = false): boolean {
+  const isTenantRole = apps.access.tenantRoleNames.has(rule.role)
+  if (entry === undefined) return !isTenantRole && rule.tenant === undefined
+  return isTenantRole || (rule.tenant === 'any' && (entry.status === 'exists' || mayCreate))
+}
+
 function mayChange(node: AppNode, { operation, path, message }: ClientAttempt): boolean {
   if (message === undefined) return operation === 'presence'
   const readOnly = isRun(node, path)
@@ -108,7 +129,8 @@ function mayChange(node: AppNode, { operation, path, message }: ClientAttempt): 
 }
 
 /** What a rule's `allows` is asked about. */
-type Question = Omit<AccessAttempt, 'key' | 'entity'> & Pick<ClientAttempt, 'path' | 'onSelfReference'>
+type Question = Omit<AccessAttempt, 'key' | 'entity' | 'tenant'> &
+  Pick<ClientAttempt, 'path' | 'onSelfReference'>
 
 /** Returns a promise only if a rule does, since this runs for each request. */
 function allowingRules(
@@ -173,14 +195,13 @@ async function counted<T>(
 }
 
 /** Only an operator is told of the missing role, which nobody should grant to an app's user. */
-function refusalOf(
-  node: AppNode,
-  { caller, operation, path, message }: ClientAttempt,
-  rules: readonly Rule[],
-): string | undefined {
+function refusalOf(node: AppNode, attempt: ClientAttempt, rules: readonly Rule[]): string | undefined {
+  const { caller, operation, path, message } = attempt
   const actor = escapeText(path, 100)
   if (rules.length > 0) return `is refused by the app's rule for "${actor}"`
   if (node.apps.access.hasRole(caller, 'view')) return undefined
+  const tenant = node.runtime.host.tenancy?.tenantAt(path)
+  if (tenant !== undefined && rulesFor(node, attempt).length > 0) return lacksRoleIn(tenant)
   const missing = `has no access rule for "${escapeText(message?.name ?? operation, 100)}" of "${actor}"`
   if (message === undefined) return missing
   const { name } = Object(message.payload) as { name?: unknown }
@@ -189,20 +210,46 @@ function refusalOf(
     : `${missing}; a rule must list it in "messages"`
 }
 
+function lacksRoleIn(tenant: string): string {
+  return `has no role in the tenant "${escapeText(tenant, 120)}" that allows it`
+}
+
+/** Undefined for a shared type, and for an operator who queries all tenants. @throws {Fault} `argument-missing` `argument-invalid` */
+export async function enterForQuery(
+  { apps, runtime }: AppNode,
+  caller: Caller,
+  { type, tenant }: { readonly type: string; readonly tenant: unknown },
+): Promise<TenantEntry | undefined> {
+  const isOpened = apps.rules.some((rule) => rule.type === type)
+  if (!isOpened || runtime.host.tenancy?.placementOf(type) !== 'tenant') return undefined
+  if (tenant === undefined && apps.access.hasRole(caller, 'view')) return undefined
+  return await apps.tenants?.enter(caller, checkTenantId(tenant, `query "${escapeText(type, 100)}"`))
+}
+
 /**
  * The caller gets the rows that any of its rules allows. Unless one of them allows all rows, they narrow the query in
  * the same way, or else their app has not started.
  * @throws {Fault} as `decide`
  */
-export async function decideQuery(node: AppNode, caller: Caller, type: string): Promise<QueryAccess> {
+export async function decideQuery(
+  node: AppNode,
+  caller: Caller,
+  type: string,
+  entry?: TenantEntry,
+): Promise<QueryAccess> {
   const { access } = node.apps
+  const scope: Scope | undefined =
+    entry === undefined
+      ? node.runtime.host.tenancy?.scopeAt(`${type}/`)
+      : { kind: 'tenant', tenant: entry.tenant }
   const rules = allRules(node)
     .filter(
       (one) =>
         one.type === type &&
         (one.query ?? false) !== false &&
         caller.kind !== 'system' &&
-        access.hasRole(caller, one.role),
+        access.hasRole(caller, one.role) &&
+        holdsIn(node, one, entry),
     )
     .toSorted(byPrecedence)
   const unchecked = rules.filter(({ allows }) => allows === undefined)
@@ -214,7 +261,9 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
       role: rule?.role ?? 'view',
       resource: type,
     },
-    `has no access rule for queries of "${escapeText(type, 100)}"; a rule must have "query"`,
+    entry !== undefined && allRules(node).some((one) => one.type === type && (one.query ?? false) !== false)
+      ? lacksRoleIn(entry.tenant)
+      : `has no access rule for queries of "${escapeText(type, 100)}"; a rule must have "query"`,
   )
   const narrow = rule?.query
   const narrowed =
@@ -222,7 +271,11 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
       ? await counted(node, { rule, caller, path: type }, async () =>
           checkedScope(
             type,
-            await inTime(node.runtime.host.clock, accessRuleMsMax, narrow(contextOf(node, caller))),
+            await inTime(
+              node.runtime.host.clock,
+              accessRuleMsMax,
+              withScope(scope, () => narrow(contextOf(node, caller, tenantIn(scope)))),
+            ),
           ),
         )
       : {}
@@ -291,15 +344,19 @@ function asks(
     const ref = node.entity(definition, key)
     return ref.path === path && onSelfReference !== undefined ? onSelfReference(ref) : ref
   }
-  const answer = allows?.({ caller, operation, message, entity }, path)
+  const scope = node.runtime.host.tenancy?.scopeAt(path)
+  const answer = withScope(scope, () =>
+    allows?.({ caller, tenant: tenantIn(scope), operation, message, entity }, path),
+  )
   return isThenable(answer)
     ? inTime(node.runtime.host.clock, accessRuleMsMax, answer).then((settled) => settled === true)
     : answer === true
 }
 
-function contextOf(node: AppNode, caller: Caller): QueryContext {
+function contextOf(node: AppNode, caller: Caller, tenant: string): QueryContext {
   return {
     caller,
+    tenant,
     entity: (definition, key) => node.entity(definition, key),
     query: (definition, query) => node.query(definition, query),
   }

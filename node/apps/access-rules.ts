@@ -9,6 +9,8 @@ import type { Role } from '../commands/framework/signature.ts'
 export interface AccessContext {
   /** With the roles and attributes that it has now. */
   readonly caller: Caller
+  /** The tenant of the entity or the query, in which the rule runs. Empty for a shared type. */
+  readonly tenant: string
   /** For asking entities, such as a team for its members. */
   readonly entity: Self['entity']
 }
@@ -38,6 +40,8 @@ export interface AccessRule extends Omit<ExposedMessages, 'path' | 'allows'> {
 
 export interface Exposure {
   readonly role: Role
+  /** Opens a type that belongs to tenants to a global role, in every tenant that exists. */
+  readonly tenant?: 'any' | undefined
   /** Narrows access further, for example to the caller's own entity. Only `true` allows. */
   allows?(caller: Caller, pathOrTopic: string): boolean | Promise<boolean>
 }
@@ -121,11 +125,10 @@ function checkShape(app: string, glob: string, rule: object, shape: Shape): void
 /** @throws {Fault} `app-invalid` a rule has a key or value that would have no effect @internal */
 export function rulesOf({ name, access = {}, expose = [], topics = [] }: Declared): Rule[] {
   const located = (glob: string, rule: object, shape: Shape): Pick<Rule, 'glob' | 'pattern' | 'messages'> => {
-    checkShape(name, glob, rule, { role: ['string'], allows: ['function'], ...shape })
-    const source = RegExp.escape(glob).replaceAll('\\*\\*', '.+').replaceAll('\\*', '[^/]+')
+    checkShape(name, glob, rule, { role: ['string'], tenant: ['string'], allows: ['function'], ...shape })
     const { signals, messages = [] } = rule as Partial<ExposedMessages>
     const implied = signals && { messages: [...new Set([...messages, 'signal'])] }
-    return { glob, pattern: new RegExp(`^${source}$`, 's'), ...implied }
+    return { glob, pattern: new RegExp(globSource(glob), 's'), ...implied }
   }
   const typeRules: Rule[] = []
   for (const [type, rules] of Object.entries(access)) {
@@ -153,6 +156,7 @@ export function rulesOf({ name, access = {}, expose = [], topics = [] }: Declare
       return {
         ...place,
         role: rule.role,
+        tenant: rule.tenant,
         type: rule.query,
         query,
         allows: byPath(rule),
@@ -161,17 +165,23 @@ export function rulesOf({ name, access = {}, expose = [], topics = [] }: Declare
     ...topics.map((rule) => ({
       ...located(rule.topic, rule, { topic: ['string'] }),
       role: rule.role,
+      tenant: rule.tenant,
       topic: true,
       allows: byPath(rule),
     })),
   ]
 }
 
+/** The source of a regular expression, for the flag `s`. */
+export function globSource(glob: string): string {
+  return `^${RegExp.escape(glob).replaceAll('\\*\\*', '.+').replaceAll('\\*', '[^/]+')}$`
+}
+
 function byKey(type: string, { allows }: AccessRule): Rule['allows'] {
   if (allows === undefined) return undefined
-  return ({ caller, operation, message, entity }, path) => {
+  return ({ caller, tenant, operation, message, entity }, path) => {
     const key = decodeKey(path.slice(type.length + 1))
-    return key !== undefined && allows({ caller, operation, message, entity, key })
+    return key !== undefined && allows({ caller, tenant, operation, message, entity, key })
   }
 }
 

@@ -14,6 +14,10 @@ export interface AppCommandContext<C = unknown, S = unknown> {
   readonly app: AppContext<C, S>
   readonly node: AppNode
   readonly caller: Caller
+  /** The tenant in which it runs. Empty if it runs in none or in all. */
+  readonly tenant: string
+  /** The caller's roles in that tenant, with all that they include. */
+  readonly tenantRoles: readonly string[]
   /** Aborts when the caller cancels or disconnects. */
   readonly signal: AbortSignal
   readonly progress: (done: number, all: number) => void
@@ -50,7 +54,10 @@ export interface AppCommandSpec<P, R, C, S, N extends string = string> extends C
   readonly name: N
   /** The schema of the result, or of each record. OpenAPI shows it, and the caller receives what it outputs. */
   readonly result?: StandardSchemaV1 | undefined
+  /** With one of the tenants' roles, the input gets `tenant`, and the command runs there. With a global role, it runs in no tenant. */
   readonly role: Role
+  /** For a global role. `any` runs it in the tenant that the input names, for non-members too. `all` lets it reach every tenant. */
+  readonly tenant?: 'any' | 'all'
   /** `high` commands are audited. Default `low` for the role `view` and for GET routes, otherwise `high`. */
   readonly risk?: Risk
   readonly http?: HttpBinding

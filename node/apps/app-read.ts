@@ -13,6 +13,7 @@ import { ReadMemory } from './read-memory.ts'
 import { ReadScope } from './read-scope.ts'
 import { sqlTag } from '../features/sql/template.ts'
 import { loadedApps } from './app.ts'
+import { allTenants } from '../../runtime/cell/tenants/scope.ts'
 import type { Loans } from '../features/live-views/replica-pool.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { Definition, Indexed } from '../../runtime/definitions/actor.ts'
@@ -32,6 +33,10 @@ export const readRowsMax = 10_000
 /** No access rule applies to what a read looks at. The client gets only what it returns. */
 export interface ReadContext {
   readonly caller: Caller
+  /** The tenant in which it runs, and whose entities alone it sees. Empty if it runs in none or in all. */
+  readonly tenant: string
+  /** The caller's roles in that tenant, with all that they include. */
+  readonly tenantRoles: readonly string[]
   /** As `node.query`. */
   query<F>(this: void, definition: Indexed<F>, query?: Query<NoInfer<F>>): Promise<QueryResult<F>>
   /** One `SELECT` over the entity types of this app. It sees every acknowledged write, and every transaction whole. */
@@ -49,6 +54,8 @@ export interface ReadSpec<N extends string, Given, Input, R> {
   readonly name: N
   readonly summary?: string
   readonly role: Role
+  /** As for a command. */
+  readonly tenant?: 'any' | 'all'
   /** The schema of an object. Without it, the read takes no input. */
   readonly input?: StandardSchemaV1<Given, Input>
   readonly http?: HttpBinding
@@ -103,9 +110,14 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
       const memory = new ReadMemory(spec.name, context.node.runtime.host.clock)
       const scope = new ReadScope()
       try {
-        const result = await run(given as Input, readContext(spec.name, context, { loans, memory, scope }))
+        const result = await run(
+          given as Input,
+          scope.observe(readContext(spec.name, context, { loans, memory, scope })),
+        )
         memory.throwIfRefused()
-        if (spec.isForEverybody !== true && !namesCaller) scope.check(spec, context.node.apps.rules)
+        const isForMembers = context.tenant !== '' && spec.tenant === undefined
+        if (spec.isForEverybody !== true && !namesCaller && !isForMembers)
+          scope.check(spec, context.node.apps.rules)
         // The result may contain parts of a lazy copy.
         return loans.length === 0 ? result : copyData(result)
       } finally {
@@ -120,9 +132,11 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 
 function readContext(
   name: string,
-  { app, node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
+  { app, node, caller, tenant, tenantRoles, watched }: AppCommandContext & { readonly watched?: WatchedCall },
   { loans, memory, scope }: { readonly loans: Loans; readonly memory: ReadMemory; readonly scope: ReadScope },
 ): ReadContext {
+  const { tenancy } = node.runtime.host
+  const reach = tenancy?.scope ?? allTenants
   const used = { calls: 0, rows: 0 }
   const count = (calls: number, rows: number): void => {
     if ((used.calls += calls) <= readCallsMax && (used.rows += rows) <= readRowsMax) return
@@ -137,11 +151,16 @@ function readContext(
   return {
     get caller() {
       watched?.usesCaller()
-      scope.hasUsedCaller = true
-      return caller
+      return scope.hand(caller)
+    },
+    tenant,
+    get tenantRoles() {
+      watched?.usesCaller()
+      return tenantRoles
     },
     async query(definition, given = {}) {
-      const [type, query] = [definition.name, given as Query]
+      const type = definition.name
+      const query = tenancy?.limitQuery(type, given as Query, reach) ?? (given as Query)
       count(1, 0)
       if ((query.staleMs ?? 0) > 0 || query.allowIncomplete === true)
         throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
@@ -151,6 +170,8 @@ function readContext(
         node.queries.query(type, query, { dependsOn }),
       ) ?? node.queries.query(type, query))
       count(0, result.rows.length + (result.groups?.length ?? 0))
+      scope.hasSeenData ||=
+        result.rows.length + (result.groups?.length ?? 0) > 0 || Boolean(result.total) || Boolean(result.sum)
       memory.hold(result.rows)
       if (result.groups !== undefined) memory.hold(result.groups)
       return result as never
@@ -167,12 +188,16 @@ function readContext(
         rowsMax: readRowsMax,
         asker: { kind: 'read', caller: caller.id },
         isRerun: watched?.dependencies.isRecomputed === true,
-        uses(definition) {
-          scope.types.add(definition.name)
-          watched?.dependencies.entity(definition.name)
+        scope: reach,
+        uses({ name: type }) {
+          const only = tenancy?.tenantToList(type, reach)
+          scope.types.add(type)
+          if (only === undefined) watched?.dependencies.entity(type)
+          else watched?.dependencies.typeInTenant(type, only)
         },
       })
       count(0, rows.length)
+      scope.hasSeenData ||= rows.length > 0
       memory.holdBytes(heapBytes)
       return copyData(rows)
     }),
@@ -180,13 +205,16 @@ function readContext(
       const path = entityPath(definition, key)
       count(1, 0)
       node.registerType(definition)
+      if (tenancy?.reaches(reach, path) === false) tenancy.check('get', path, reach)
       scope.types.add(definition.name)
       watched?.dependencies.entity(path)
       const read = (): Promise<unknown> =>
         liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)
-      return (await memory.load(path, () =>
+      const state = await memory.load(path, () =>
         throughOwnerChanges(node.runtime.host.clock, queryTimeoutMsDefault, read),
-      )) as never
+      )
+      scope.hasSeenData ||= state !== undefined
+      return state as never
     },
   }
 }

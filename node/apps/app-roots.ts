@@ -69,10 +69,8 @@ function isLeftToOthers({ definition }: RootDeclaration, { cluster }: AppNode): 
   )
 }
 
-async function spawn(
-  node: AppNode,
-  { definition, args = [], keepsRecords, ...options }: Root,
-): Promise<void> {
+async function spawn(node: AppNode, root: Root): Promise<void> {
+  const { definition, args = [], keepsRecords, tenant: _, ...options } = root
   const start: RespawnOptions = { hasRun: 'declared' }
   try {
     await node.spawnRoot({ definition, options: { ...options, ...start }, args, keepsRecords })

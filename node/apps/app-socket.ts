@@ -24,7 +24,7 @@ export interface SocketLogin<C = unknown, S = unknown> {
 }
 
 type SocketUser =
-  | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes'>>)
+  | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes' | 'tenant'>>)
   | false
   | null
   | undefined
@@ -42,7 +42,12 @@ type WithParams = { params: SocketParams } | { [name: `params${string}`]: Socket
 /** An endpoint whose sockets the app handles itself, on the node that has accepted them. */
 export interface AppSocket<C = unknown, S = unknown> extends SocketOptions<C, S> {
   readonly role: Role
-  open(socket: WebSocket, context: { caller: Caller; url: URL; app: AppContext<C, S> } & WithParams): unknown
+  /** As for a command. A socket in a tenant takes it from `:tenant` in its path, or else from its query. */
+  readonly tenant?: 'any' | 'all'
+  open(
+    socket: WebSocket,
+    context: { caller: Caller; url: URL; app: AppContext<C, S>; tenant?: string } & WithParams,
+  ): unknown
 }
 
 /** An endpoint whose sockets become connections of the entity that `:key` names. Its `presence` rule admits them. */

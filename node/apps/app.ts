@@ -8,6 +8,8 @@ import type { AppSettings } from '../hosting/threads/app-settings.ts'
 import type { AppFolder } from '../stores/backup/app-folders.ts'
 import type { AppMove } from '../platform/modules/loadable-app.ts'
 import { socketProblem } from './app-socket.ts'
+import { isTenantsSpec, placementIn } from './tenants/tenants-spec.ts'
+import { tombstone } from '../features/tenants/tombstone.ts'
 import type { AppSocket, EntitySocket } from './app-socket.ts'
 import type { AccessRule, ExposedMessages, ExposedQuery, ExposedTopic, Rule } from './access-rules.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
@@ -22,11 +24,16 @@ import type { AuditEvent, AuditIntent, AuthProvider, Caller, RoleSpec } from '..
 import type { AppCommand } from './app-command.ts'
 import type { AppContext } from './app-context.ts'
 import type { CronJob } from '../features/patterns/cron.ts'
+import type { Sharing, TenantsSpec } from './tenants/tenants-spec.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
     /** Anonymous if the request has no valid token. */
     caller: Caller
+    /** In a service with tenants: the route's tenant, or empty if it runs in none or in all. */
+    tenant: string
+    /** In a service with tenants: the caller's roles in the route's tenant, with all that they include. */
+    tenantRoles: readonly string[]
   }
   interface FastifyReply {
     /** Stores a token in the browser's session cookie. */
@@ -35,6 +42,8 @@ declare module 'fastify' {
   interface FastifyContextConfig {
     /** The role that the route requires; default `admin`. */
     role?: Role
+    /** As for a command. A route in a tenant takes it from `:tenant` in its path, or else from its query. */
+    tenant?: 'any' | 'all'
     /** `false` exempts the route from the rate limit. */
     rateLimit?: false
   }
@@ -44,11 +53,15 @@ type AnyDefinition = Pick<Definition, 'name' | 'version'>
 
 export interface EntityDeclaration extends EntityOptions {
   readonly definition: AnyDefinition
+  /** In an app with `tenants`, makes the type shared. Its code then runs in no tenant, or reaches all. */
+  readonly tenant?: Sharing
 }
 
 export interface RootDeclaration extends Omit<RootOptions, 'name' | 'isSingleton'> {
   readonly definition: AnyDefinition
   readonly args?: readonly unknown[]
+  /** In an app with `tenants`, a root is shared. With `all`, its code reaches every tenant. Default `none`. */
+  readonly tenant?: Sharing
 }
 
 /** A table of parameters, a Standard Schema, or a function that loads one on the main thread. */
@@ -115,6 +128,8 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly schedules?: readonly DeclaredSchedule[]
   readonly config?: D
   readonly roles?: Readonly<Record<string, RoleSpec>>
+  /** Makes every entity type and workflow belong to a tenant: the key up to its first slash. Code in a tenant reaches no other. */
+  readonly tenants?: TenantsSpec
   /** Denies messages from untrusted nodes until the app sets or deletes the message filter of its own name. */
   readonly filtersMessages?: boolean
   /** Its users know each other by their ids, so a new service keeps login names as ids. @internal */
@@ -166,7 +181,12 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
    * runs `erase`, which fails if it throws, and again after a restore. Returns whether there were any.
    */
   erase?(
-    actor: { readonly path: string; readonly isSubtree: boolean },
+    actor: {
+      readonly path: string
+      readonly isSubtree: boolean
+      /** Set if it is a tenant's own entity, which the erasure of that tenant removes last. */
+      readonly tenant?: string
+    },
     app: AppContext<C, NoInfer<S>>,
   ): boolean | Promise<boolean>
   /** The path of the actor that the built-in commands should use for a name that is no actor's path. */
@@ -192,6 +212,7 @@ const specKeys: readonly string[] = [
   'access',
   'config',
   'roles',
+  'tenants',
   'filtersMessages',
   'sharesByName',
   'isConfidential',
@@ -233,7 +254,10 @@ export class App<E = unknown, K = unknown> extends LoadableApp {
     this.name = spec.name
     this.spec = spec
     this.rules = rulesOf(spec)
-    this.entities = (spec.entities ?? []).map((one) => ('definition' in one ? one : { definition: one }))
+    const listed = [...(spec.entities ?? []), ...(spec.tenants === undefined ? [] : [tombstone])]
+    this.entities = listed.map((one) => ('definition' in one ? one : { definition: one }))
+    for (const one of spec.tenants === undefined ? [] : this.entities)
+      if (placementIn(one) === 'tenant') compiled(one.definition).belongsToTenants = true
     this.singletons = rootsOf(spec.singletons)
     this.perNode = rootsOf(spec.perNode)
     const declared = [...this.entities, ...this.singletons.values(), ...this.perNode.values()]
@@ -262,8 +286,10 @@ export function defineApp<
   E = never,
   K = never,
   const A = unknown,
+  T = unknown,
 >(
-  given: AppSpec<ConfigOf<D>, S, D> & {
+  given: Omit<AppSpec<ConfigOf<D>, S, D>, 'tenants'> & {
+    readonly tenants?: TenantsSpec<T>
     readonly entities?: readonly E[]
     readonly commands?: readonly K[]
     readonly access?: A
@@ -279,6 +305,13 @@ export function defineApp<
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)
   }
+  const { tenants } = spec
+  if (tenants !== undefined && !isTenantsSpec(tenants))
+    throw appInvalid(
+      spec.name,
+      '"tenants" is not valid',
+      'Give entity, roles and roleOf, and optionally sharedTopics.',
+    )
   return new App(spec)
 }
 

@@ -8,12 +8,12 @@ import { Fault } from '../../runtime/faults/fault.ts'
 import { timeoutOf } from '../../runtime/protocol/ask-timeout.ts'
 import { pause } from '../../runtime/time/pause.ts'
 import { expired, within } from '../../runtime/time/timeout.ts'
-import { Access, rolesOf } from '../commands/framework/access.ts'
+import { Access, anonymous, rolesOf, tenantRolesOf } from '../commands/framework/access.ts'
 import { misspelledApps, validateConfig } from './app-config.ts'
 import { looseRules } from './closed-check.ts'
 import { appRef } from './app-ref.ts'
 import { respawnMissing, startRoots } from './app-roots.ts'
-import { appNotLoaded, settingsTable } from '../hosting/threads/app-settings.ts'
+import { addSettings, appNotLoaded, settingsTable } from '../hosting/threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
 import { App, loadedApps } from './app.ts'
 import { CommandRunner } from '../commands/runner.ts'
@@ -29,7 +29,15 @@ import type { CommandMetadata } from '../commands/framework/signature.ts'
 import { isCron } from '../features/patterns/cron.ts'
 import { AppSchedules } from './app-schedules.ts'
 import { CallClaims } from './call-claims.ts'
-import { formatLevels } from '../../runtime/contracts/format-level.ts'
+import { formatLevels, requireFormatLevel } from '../../runtime/contracts/format-level.ts'
+import { tenantIn, withScope } from '../../runtime/cell/tenants/scope.ts'
+import { tenantErased } from '../../runtime/cell/tenants/tenancy.ts'
+import { checkTenantId } from '../../runtime/contracts/tenant-key.ts'
+import { entityPath } from '../../runtime/contracts/entity-key.ts'
+import { invariant } from '../../runtime/base/invariant.ts'
+import { tenantBinding } from './tenants/tenant-command.ts'
+import { Tenants } from './tenants/tenants.ts'
+import { hasTenants, tenantTableOf } from './tenants/tenants-spec.ts'
 import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { ExposureProblem } from './exposure-check.ts'
 import type { Log } from '../../runtime/definitions/actor.ts'
@@ -65,6 +73,8 @@ export class Apps {
   readonly runner: CommandRunner
   /** The access rules of the started apps. @internal */
   readonly rules: App['rules'][number][] = []
+  /** Set if an app has tenants. @internal */
+  tenants: Tenants | undefined = undefined
   readonly #node: AppNode
   readonly #options: NodeOptions
   readonly #config: Map<string, unknown>
@@ -126,9 +136,15 @@ export class Apps {
   /** Runs the apps' `erase` hooks. Returns whether any had a copy. @internal */
   async eraseCopies(path: string, isSubtree: boolean): Promise<boolean> {
     const hooks: Promise<boolean | undefined>[] = []
+    const { tenancy } = this.#node.runtime.host
+    const tenant = tenancy?.isTenantEntity(path) === true ? tenancy.tenantAt(path) : undefined
     // In start order, so that a backup records the erasure only after the other hooks have ended.
     for (const { spec, context } of this.running)
-      hooks.push(Promise.allSettled(hooks).then(() => spec.erase?.({ path, isSubtree }, context)))
+      hooks.push(
+        Promise.allSettled(hooks).then(() =>
+          spec.erase?.({ path, isSubtree, ...(tenant !== undefined && { tenant }) }, context),
+        ),
+      )
     return (await Promise.all(hooks)).includes(true)
   }
 
@@ -157,6 +173,22 @@ export class Apps {
   /** Applies roles and policies, and audits a denial. @throws {Fault} `auth-required` `access-denied` */
   authorize(caller: Caller, request: AccessRequest): Promise<void> {
     return this.access.authorize(caller, request)
+  }
+
+  /**
+   * Checks that a tenant exists, and that the running code may use it. Resolves with the names of the tenants' roles.
+   * @throws {Fault} `tenant-denied` `tenant-unknown` `tenant-erased` `argument-invalid` `app-unknown`
+   */
+  async checkTenant(tenant: string): Promise<string[]> {
+    const { tenancy } = this.#node.runtime.host
+    if (this.tenants === undefined || tenancy === undefined)
+      throw new Fault('app-unknown', 'Cannot use a tenant: no app has tenants', {
+        hint: 'Add "tenants" to the app.',
+      })
+    tenancy.check('use', entityPath(this.tenants.spec.entity, checkTenantId(tenant, 'use a tenant')))
+    const { status } = await this.tenants.enter(anonymous, tenant)
+    if (status === 'exists') return Object.keys(this.tenants.spec.roles)
+    throw status === 'erased' ? tenantErased(tenant) : tenancy.unknown(tenant)
   }
 
   /** A command's declaration. If `input` is given, it is validated. @throws {Fault} `command-unknown` `argument-invalid` */
@@ -280,12 +312,30 @@ export class Apps {
         ...(app.name === 'identity' && { isFreeOfNames: await this.#isFreeOfNames() }),
       }
     }
+    if (added.length > 0) this.#placeInTenants()
     if (coordinator === undefined || added.length === 0) return
     // A call fails only if its thread is lost, and the replacement gets the settings when it starts.
     const workers = coordinator.workerPool.members.filter(({ isLost }) => !isLost)
     await Promise.allSettled(
       workers.map(({ id }) => coordinator.call(id, 'app-settings', { ...this.#settings })),
     )
+  }
+
+  /** Precedes the first actor of the apps that have been added. */
+  #placeInTenants(): void {
+    const apps = loadedApps(this.#node.definitions)
+    const { name = '', spec: { tenants } = {} } = apps.find(hasTenants) ?? {}
+    if (tenants === undefined) return
+    if (this.tenants === undefined && this.#running.size > 0)
+      throw appInvalid(
+        name,
+        'an app with tenants cannot be added to running apps',
+        'Load it when the node starts.',
+      )
+    this.tenants ??= new Tenants(this.#node, this.access, tenants)
+    addSettings(this.#node.runtime.host, {
+      [name]: { ...this.#settings[name], tenantTable: tenantTableOf(tenants, apps) },
+    })
   }
 
   async #isFreeOfNames(): Promise<boolean> {
@@ -311,7 +361,7 @@ export class Apps {
           logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)
       await this.#configure()
       for (const app of pending) await this.#declareFolders(app)
-      for (const { definition, ...options } of pending.flatMap(({ entities }) => entities))
+      for (const { definition, tenant: _, ...options } of pending.flatMap(({ entities }) => entities))
         this.#node.entities(definition, options)
       if (this.#node.listedTypes !== undefined) this.#registerLoadedTypes()
       for (const app of pending) await this.#startWithRequired(app, [])
@@ -381,13 +431,21 @@ export class Apps {
     const taken = names.find((one, index) => names.indexOf(one) < index)
     if (taken !== undefined)
       throw appInvalid(name, `the command "${taken}" is declared twice, by it or by another app`)
+    if (hasTenants(app))
+      requireFormatLevel(this.#node, formatLevels.tenants, `start "${name}", which has tenants,`)
+    const { tenants } = this
     const controller = new AbortController()
     const context = this.#createContext(app, controller.signal)
     for (const [role, roleSpec] of Object.entries(roles)) this.access.defineRole(role, roleSpec)
     for (const command of commands)
       this.runner.add({
         ...command,
+        ...(tenants && tenantBinding(tenants, this.access, name, command)),
         run: (input, call) => {
+          invariant(
+            tenants === undefined || call.scope !== undefined,
+            'A command was run without its admission',
+          )
           if (
             this.#node.isHoldingWork &&
             isChange(name, command) &&
@@ -402,6 +460,8 @@ export class Apps {
           return runAsCaller(call, { isStream: command.answers === 'stream', claims }, () =>
             runCounted(this.#node.runtime.host, command, input, {
               ...call,
+              tenant: tenantIn(call.scope),
+              tenantRoles: tenantRolesOf(caller),
               app: context,
               node: this.#node,
             }),
@@ -442,11 +502,13 @@ export class Apps {
     const node = this.#node
     const settings = this.#settings[name]
     if (settings === undefined) throw appNotLoaded(name)
+    const { host } = node.runtime
     const log = logOf(node, name)
     const clock = new AppClock(node.runtime.host.clock)
     const upkeep: AppContext['every'] = (timeoutMs, what, work, until) => {
       const stopped = until === undefined ? signal : AbortSignal.any([signal, until])
-      repeat({ clock, log, signal: stopped }, timeoutOf({ timeoutMs }), what, work)
+      const scope = host.tenancy?.scope
+      repeat({ clock, log, signal: stopped }, timeoutOf({ timeoutMs }), what, () => withScope(scope, work))
     }
     const { journalUpkeep } = node
     return {

@@ -5,6 +5,7 @@ import { definitionAt } from './exposure-check.ts'
 import { isNarrowedFor, readScopeHint } from './read-scope.ts'
 import { admitsByHandler } from './room-doors.ts'
 import { lacksSchema } from './user-payloads.ts'
+import { crossings, tenantProblems } from './tenants/tenant-check.ts'
 import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import type { Rule } from './access-rules.ts'
 import type { App } from './app.ts'
@@ -22,6 +23,7 @@ export function* looseRules(app: App, apps: readonly App[]): Generator<TypeProbl
       if (found !== undefined) yield { ...found, type: definition.name }
     }
   yield* uncheckedParameters(app)
+  yield* tenantProblems(app, apps)
 }
 
 /** A handler's schema applies only to what clients send it, so a command must check what it passes on. */
@@ -107,6 +109,7 @@ function rivalQueries(
 /** What works, but differently from what an author may expect. */
 export function* closedByDefault(app: App, apps: readonly App[]): Generator<TypeProblem> {
   yield* undeclaredReads(app, apps)
+  yield* crossings(app)
   for (const [definition, rules] of rulesByDefinition(app, apps)) {
     const { name: type, spec, on } = definition
     const hasSignals = rules.some(({ signals = [] }) => signals.length > 0)
@@ -141,7 +144,11 @@ export function* closedByDefault(app: App, apps: readonly App[]): Generator<Type
 /** Only a run shows which types a read uses, so this lists each read that could be refused. */
 function* undeclaredReads(app: App, apps: readonly App[]): Generator<TypeProblem> {
   const rules = apps.flatMap((one) => one.rules)
-  const reads = (app.spec.commands ?? []).filter((one) => one.isRead === true && one.isForEverybody !== true)
+  const tenantRoles = new Set(apps.flatMap(({ spec }) => Object.keys(spec.tenants?.roles ?? {})))
+  const reads = (app.spec.commands ?? []).filter(
+    ({ isRead, isForEverybody, role }) =>
+      isRead === true && isForEverybody !== true && !tenantRoles.has(role),
+  )
   for (const { definition } of app.entities) {
     const names = reads.flatMap(({ name, role }) =>
       isNarrowedFor(role, definition.name, rules) ? `"${name}"` : [],

@@ -123,7 +123,7 @@ function knownRoles(apps: readonly App[], declared: readonly string[]): Set<stri
     'public',
     'user',
     ...declared,
-    ...apps.flatMap(({ spec }) => Object.keys(spec.roles ?? {})),
+    ...apps.flatMap(({ spec }) => Object.keys({ ...spec.roles, ...spec.tenants?.roles })),
   ])
 }
 

@@ -39,4 +39,5 @@ export type {
   ExposedTopic,
   QueryContext,
 } from './access-rules.ts'
+export type { TenantsSpec } from './tenants/tenants-spec.ts'
 export type { AppSocket, EntitySocket } from './app-socket.ts'

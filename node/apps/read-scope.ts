@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/faults/fault.ts'
 import type { Role } from '../commands/framework/signature.ts'
 import type { Rule } from './access-rules.ts'
+import type { Caller } from '../commands/framework/access.ts'
 
 /** Whether a rule narrows the entities of a type for the callers of a read, and no other rule lets them query all. */
 export function isNarrowedFor(role: Role, type: string, rules: readonly Rule[]): boolean {
@@ -21,11 +22,46 @@ export const readScopeHint =
 /** What one run of a read has looked at. */
 export class ReadScope {
   readonly types: Set<string> = new Set()
-  hasUsedCaller = false
+  #hasUsedCaller = false
+  /** Whether any of its calls has returned data. Until then, a filter by the caller has nothing to look at. */
+  hasSeenData = false
+  #isCopying = false
+  #wasCopied = false
+
+  /** Notices a spread of the context, which reads each member's descriptor just before its value. */
+  observe<C extends object>(context: C): C {
+    return new Proxy(context, {
+      getOwnPropertyDescriptor: (target, name) => {
+        this.#isCopying = name === 'caller'
+        return Reflect.getOwnPropertyDescriptor(target, name)
+      },
+    })
+  }
+
+  /** Call it in the context's getter. A copy of the context has not looked at the caller until it reads a member of it. */
+  hand(caller: Caller): Caller {
+    if (!this.#isCopying) {
+      this.#hasUsedCaller = true
+      return caller
+    }
+    this.#isCopying = false
+    this.#wasCopied = true
+    const noting = (value: unknown): PropertyDescriptor => ({
+      enumerable: true,
+      get: () => {
+        this.#hasUsedCaller = true
+        return value
+      },
+    })
+    const members = Object.entries({ attributes: undefined, ...caller }).map(
+      ([name, value]) => [name, noting(value)] as const,
+    )
+    return Object.defineProperties({}, Object.fromEntries(members)) as Caller
+  }
 
   /** Call before the result leaves. @throws {Fault} `read-unscoped` */
   check({ name, role }: { readonly name: string; readonly role: Role }, rules: readonly Rule[]): void {
-    if (this.hasUsedCaller) return
+    if (this.#hasUsedCaller || (this.#wasCopied && !this.hasSeenData)) return
     const narrowed = this.types.values().find((type) => isNarrowedFor(role, type, rules))
     if (narrowed !== undefined)
       throw new Fault(

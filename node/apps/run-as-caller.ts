@@ -2,12 +2,22 @@
 import { contextErrand, withErrand } from '../../runtime/cell/context.ts'
 import { derivedKeys } from '../../runtime/durable/keys/derived-keys.ts'
 import { system } from '../commands/framework/access.ts'
+import { withScope } from '../../runtime/cell/tenants/scope.ts'
 import type { Errand } from '../../runtime/cell/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
 import type { CallClaims } from './call-claims.ts'
+import type { Scope } from '../../runtime/cell/tenants/scope.ts'
 
 export async function runAsCaller(
-  { caller, idempotencyKey }: { readonly caller: Caller; readonly idempotencyKey?: string | undefined },
+  {
+    caller,
+    idempotencyKey,
+    scope,
+  }: {
+    readonly caller: Caller
+    readonly idempotencyKey?: string | undefined
+    readonly scope?: Scope | undefined
+  },
   { isStream, claims }: { readonly isStream: boolean; readonly claims?: CallClaims | undefined },
   run: () => unknown,
 ): Promise<unknown> {
@@ -17,15 +27,16 @@ export async function runAsCaller(
       ? undefined
       : { traceparent, ...(tracestate && { tracestate }), ...(baggage && { baggage }) }
   const errand: Errand = {
-    metadata: caller === system ? trace : { caller: caller.id, ...trace },
+    metadata: caller.id === system.id && caller.kind === 'system' ? trace : { caller: caller.id, ...trace },
     idempotencyKey,
     // A command that another one calls is repeated with it.
     nextKey: idempotencyKey === undefined ? contextErrand()?.nextKey : derivedKeys(idempotencyKey),
     keyedCall: idempotencyKey === undefined ? contextErrand()?.keyedCall : claims,
   }
-  if (isStream) return readWithin(errand, (await withErrand(errand, run)) as AsyncIterable<unknown>)
+  const within = <T>(work: () => T): T => withScope(scope, () => withErrand(errand, work))
+  if (isStream) return readWithin(errand, within, (await within(run)) as AsyncIterable<unknown>)
   try {
-    const result = await withErrand(errand, run)
+    const result = await within(run)
     // A tell that was refused must not be reported as done.
     if (claims !== undefined) await claims.settled()
     return result
@@ -35,16 +46,20 @@ export async function runAsCaller(
 }
 
 /** A generator resumes in the context of whoever reads it. */
-async function* readWithin(errand: Errand, records: AsyncIterable<unknown>): AsyncGenerator {
+async function* readWithin(
+  errand: Errand,
+  within: <T>(work: () => T) => T,
+  records: AsyncIterable<unknown>,
+): AsyncGenerator {
   const iterator = records[Symbol.asyncIterator]()
   try {
     for (;;) {
-      const next = await withErrand(errand, () => iterator.next())
+      const next = await within(() => iterator.next())
       if (next.done === true) return
       yield next.value
     }
   } finally {
-    await withErrand(errand, () => iterator.return?.())
+    await within(() => iterator.return?.())
     errand.metadata = errand.nextKey = errand.keyedCall = undefined
   }
 }

@@ -91,7 +91,11 @@ type Commands<A extends AppTypes> = Declared<A>['commands'] extends infer C
 type CommandName<A extends AppTypes> = Commands<A>['name']
 export type ReadName<A extends AppTypes> = Extract<Commands<A>, { input: unknown }>['name'] & string
 export type ReadResult<A extends AppTypes, K> = Part<Commands<A>, K, 'result'>
-export type ReadArguments<A extends AppTypes, K> = InputArgument<Sent<Part<Commands<A>, K, 'input'>>>
+export type ReadArguments<A extends AppTypes, K> = InputArgument<
+  InTenant<Sent<Part<Commands<A>, K, 'input'>>>
+>
+/** In an app with tenants, Troupe adds this field to the input of most commands. */
+type InTenant<I> = 'tenant' extends keyof I ? I : I & { readonly tenant?: string }
 type InputArgument<I> = Record<never, never> extends I ? [input?: I] : [input: I]
 
 type Given<T> = T extends FileContent
@@ -108,10 +112,10 @@ type Input<P> = { readonly [K in Exclude<keyof P, OptionalKeys<P>>]: Given<Input
   readonly [K in OptionalKeys<P>]?: Given<InputOf<P>[K]> | undefined
 }
 type CommandArguments<P> = [P] extends [{ readonly readInput: infer I }]
-  ? [...InputArgument<Sent<I>>, options?: CommandOptions & { readonly render?: false }]
+  ? [...InputArgument<InTenant<Sent<I>>>, options?: CommandOptions & { readonly render?: false }]
   : [keyof P] extends [OptionalKeys<P>]
-    ? [input?: SentParameters<P>, options?: CommandOptions & { readonly render?: false }]
-    : [input: SentParameters<P>, options?: CommandOptions & { readonly render?: false }]
+    ? [input?: InTenant<SentParameters<P>>, options?: CommandOptions & { readonly render?: false }]
+    : [input: InTenant<SentParameters<P>>, options?: CommandOptions & { readonly render?: false }]
 
 /** A command's result as it arrives, which is as JSON. */
 type AsJson<T> = T extends Date | bigint

@@ -18,6 +18,9 @@ import { routes } from './built-in/routes/routes.ts'
 import { stop } from './built-in/actors/stop.ts'
 import { suspend } from './built-in/actors/suspend.ts'
 import { keepTasks } from './admin/repair/keep-tasks.ts'
+import { tenantErase } from './built-in/tenants/erase.ts'
+import { tenantPage } from './built-in/tenants/export.ts'
+import { linesOfPages } from '../../runtime/durable/self-node.ts'
 import type { ActorTarget, NodeAdmin } from './node-admin.ts'
 import type { Command } from './framework/define.ts'
 import type { CommandNode } from './framework/context.ts'
@@ -53,6 +56,9 @@ export function createAdmin(node: CommandNode): NodeAdmin {
     },
     erase: (actor, { timeoutMs, ...options } = {}) =>
       run(erase, { ...options, actor: pathOf(actor), timeout: timeoutMs }),
+    exportTenant: (tenant) => linesOfPages((after) => tenantPage(node, tenant, after)),
+    exportTenantPage: (tenant, after) => tenantPage(node, tenant, after ?? undefined),
+    eraseTenant: (tenant) => run(tenantErase, { tenant }),
     routes: async () => (await run(routes, {})).routes,
     drain: (name, options) => run(drain, { ...options, node: name }),
   }

@@ -1,4 +1,7 @@
 // The type of `node.admin`, and a facade that loads its implementation on first use.
+import { checkAdminCall } from '../../runtime/cell/tenants/node-requests.ts'
+import { inAllTenants, withScope } from '../../runtime/cell/tenants/scope.ts'
+import { linesOfPages } from '../../runtime/durable/self-node.ts'
 import type { Erased } from './built-in/entities/erase.ts'
 import type {
   ActorPage,
@@ -17,6 +20,9 @@ import type { RunningMessage } from './admin/repair/running-message.ts'
 import type { ActorStatus } from '../../runtime/cell/diagnostics/inspect.ts'
 import type { FaultRecord } from '../../runtime/faults/fault.ts'
 import type { Moved } from './built-in/placement/move-result.ts'
+import type { Host } from '../../runtime/cell/cell.ts'
+import type { ErasedTenant } from './built-in/tenants/erase.ts'
+import type { TenantLine, TenantPage } from './built-in/tenants/export.ts'
 
 /** A path or a ref. */
 export type ActorTarget = string | { readonly path: string }
@@ -94,6 +100,12 @@ export interface NodeAdmin {
       readonly timeoutMs?: number
     },
   ): Promise<Erased>
+  /** The current states of a tenant's entities and runs. Code in a tenant may export only that tenant. */
+  exportTenant(tenant: string): AsyncIterable<TenantLine>
+  /** What `exportTenant` reads, also from another thread. @internal */
+  exportTenantPage(tenant: string, after: string | undefined): Promise<TenantPage>
+  /** Erases a tenant's entities, runs and tokens. It finishes through crashes. Code in a tenant may erase only that tenant. */
+  eraseTenant(tenant: string): Promise<ErasedTenant>
   /** The path from this node to each other member. @throws {Fault} `cluster-missing` */
   routes(): Promise<readonly RouteLine[]>
   /** Moves all roots off a node and stops placing new ones there. `undo` makes it accept roots again, and with `untilRestart` its next start does. */
@@ -108,28 +120,43 @@ export interface NodeAdmin {
   ): Promise<DrainOutcome>
 }
 
-export function lazyAdmin(load: () => Promise<NodeAdmin>): NodeAdmin {
+export function lazyAdmin(hostOf: () => Host, load: () => Promise<NodeAdmin>): NodeAdmin {
   let loading: Promise<NodeAdmin> | undefined
-  const admin = (): Promise<NodeAdmin> => (loading ??= load())
+  const lazy =
+    <M extends Exclude<keyof NodeAdmin, 'exportTenant'>>(method: M) =>
+    async (...args: Parameters<NodeAdmin[M]>): Promise<never> => {
+      const host = hostOf()
+      if (host.tenancy !== undefined) checkAdminCall(host.tenancy, method, args)
+      const admin = await (loading ??= load())
+      return (await inAllTenants(host, () => Reflect.apply(admin[method], admin, args) as unknown)) as never
+    }
+  const exportTenantPage = lazy('exportTenantPage')
   return {
-    statistics: async () => (await admin()).statistics(),
-    latencies: async () => (await admin()).latencies(),
-    nodes: async () => (await admin()).nodes(),
-    actors: async (...args) => (await admin()).actors(...args),
-    hotspots: async (...args) => (await admin()).hotspots(...args),
-    profile: async (...args) => (await admin()).profile(...args),
-    guard: async (...args) => (await admin()).guard(...args),
-    runningMessage: async (...args) => (await admin()).runningMessage(...args),
-    actor: async (...args) => (await admin()).actor(...args),
-    restart: async (...args) => (await admin()).restart(...args),
-    kill: async (...args) => (await admin()).kill(...args),
-    stop: async (...args) => (await admin()).stop(...args),
-    suspend: async (...args) => (await admin()).suspend(...args),
-    resume: async (...args) => (await admin()).resume(...args),
-    move: async (...args) => (await admin()).move(...args),
-    erase: async (...args) => (await admin()).erase(...args),
-    routes: async () => (await admin()).routes(),
-    drain: async (...args) => (await admin()).drain(...args),
+    statistics: lazy('statistics'),
+    latencies: lazy('latencies'),
+    nodes: lazy('nodes'),
+    actors: lazy('actors'),
+    hotspots: lazy('hotspots'),
+    profile: lazy('profile'),
+    guard: lazy('guard'),
+    runningMessage: lazy('runningMessage'),
+    actor: lazy('actor'),
+    restart: lazy('restart'),
+    kill: lazy('kill'),
+    stop: lazy('stop'),
+    suspend: lazy('suspend'),
+    resume: lazy('resume'),
+    move: lazy('move'),
+    erase: lazy('erase'),
+    eraseTenant: lazy('eraseTenant'),
+    routes: lazy('routes'),
+    drain: lazy('drain'),
+    exportTenantPage,
+    exportTenant(tenant) {
+      // A generator runs in the context of its reader.
+      const scope = hostOf().tenancy?.scope
+      return linesOfPages((after) => withScope(scope, () => exportTenantPage(tenant, after)))
+    },
   }
 }
 

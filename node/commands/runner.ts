@@ -6,9 +6,11 @@ import { system } from './framework/access.ts'
 import { validateInput } from './framework/validate-input.ts'
 import { withSender } from './built-in/actors/sender.ts'
 import { withEncodedKey, withStoredKey } from './built-in/actors/plain-key.ts'
+import { nestedInput, nestedScope } from './nested-call.ts'
 import type { CommandNode } from './framework/context.ts'
-import type { Access, AccessRequest, Caller } from './framework/access.ts'
+import type { Access, AccessRequest, Admission, Caller } from './framework/access.ts'
 import type { Command } from './framework/define.ts'
+import type { Scope } from '../../runtime/cell/tenants/scope.ts'
 
 /** Characters of an argument that are kept in an audit event. */
 const auditedTextMax = 200
@@ -31,8 +33,13 @@ export type BoundCommand = Command<
     readonly signal: AbortSignal
     readonly progress: (done: number, all: number) => void
     readonly idempotencyKey?: string | undefined
+    readonly scope?: Scope | undefined
   }
 > & {
+  /** On a node with tenants, replaces the plain check of the role for an app's command. */
+  admit?(caller: Caller, request: AccessRequest): Promise<Admission>
+  /** Its input names the tenant in which it runs. */
+  readonly takesTenant?: boolean
   /** Returns the input with a path in place of an app's name, or undefined if the command takes no names. */
   resolveName?(given: object, signal: AbortSignal): Promise<object> | undefined
 }
@@ -73,8 +80,14 @@ export class CommandRunner {
   }
 
   /** @throws {Fault} `auth-required` `access-denied` */
-  authorize(command: BoundCommand, given: object, caller: Caller): Promise<void> {
-    return this.#access.authorize(caller, accessRequest(command, this.#withPath(command, given)))
+  authorize(command: BoundCommand, given: object, caller: Caller): Promise<Admission> {
+    return this.#admit(command, caller, accessRequest(command, this.#withPath(command, given)))
+  }
+
+  #admit(command: BoundCommand, caller: Caller, request: AccessRequest): Promise<Admission> {
+    return (
+      command.admit?.(caller, request) ?? this.#access.authorize(caller, request).then(() => ({ caller }))
+    )
   }
 
   #withPath({ name }: BoundCommand, given: object): object {
@@ -144,7 +157,10 @@ export class CommandRunner {
     given: object,
     options: CallOptions,
   ): Promise<{ run(): unknown; audit(fault: Fault | undefined): void }> {
-    const { caller = system, signal = new AbortController().signal, progress = () => {} } = options
+    const { signal = new AbortController().signal, progress = () => {} } = options
+    let { caller = system } = options
+    const outer = this.#node.runtime.host.tenancy?.scope
+    if (outer !== undefined) given = nestedInput(outer, command, given)
     given = this.#withPath(command, given)
     // An anonymous caller is refused whatever the path, and must not cause lookups.
     const decoding =
@@ -160,13 +176,17 @@ export class CommandRunner {
         throw fault
       })
     const request = accessRequest(command, given)
-    await this.#access.authorize(caller, request)
+    const admitted = await this.#admit(command, caller, request)
+    caller = admitted.caller
+    const scope = outer && nestedScope(outer, admitted.scope)
     const input = await validateInput(command, given)
     const key = options.idempotencyKey
+    const tenant = scope?.kind === 'tenant' ? [scope.tenant] : []
     const idempotencyKey =
-      key === undefined ? undefined : digestOf(JSON.stringify([caller.id, command.name, key]))
+      key === undefined ? undefined : digestOf(JSON.stringify([caller.id, command.name, key, ...tenant]))
     const attempt = command.risk === 'high' ? this.#access.newAttempt() : undefined
-    const run = (): unknown => command.run(input, { caller, signal, progress, idempotencyKey })
+    const run = (): unknown =>
+      command.run(input, { caller, signal, progress, idempotencyKey, ...(scope && { scope }) })
     // A removed user has an id only before the command, and a new one only afterwards.
     const ids = this.#userIds(command, input)
     const audited = () => ({

@@ -3,6 +3,7 @@ import { addAbortListener } from 'node:events'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { timeoutOf } from '../../runtime/protocol/ask-timeout.ts'
 import { SystemClock } from './system/system-clock.ts'
+import { declaredScope, withScope } from '../../runtime/cell/tenants/scope.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 export class AppClock {
@@ -29,7 +30,10 @@ export class AppClock {
   }
 
   /** Calls `run` once, after the delay. The timer does not keep the process alive. */
-  after(delayMs: number, run: () => void): Alarm {
+  after(delayMs: number, given: () => void): Alarm {
+    // A simulated clock would call it outside the caller's tenant.
+    const scope = declaredScope()
+    const run = scope === undefined ? given : (): void => withScope(scope, given)
     const clock = this.#clock
     const atMs = clock.now() + delayMs
     return clock instanceof SystemClock ? clock.backgroundAlarm(atMs, run) : clock.alarm(atMs, run)

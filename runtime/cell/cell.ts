@@ -46,6 +46,7 @@ import type { Runnable, Scheduler } from './scheduler.ts'
 import type { ChildOptions, ChildSpec, Directive } from '../definitions/supervision.ts'
 import type { TimerEntry, TimerQueue } from '../time/timer-queue.ts'
 import type { GivenUpActors } from './diagnostics/given-up.ts'
+import type { Tenancy } from './tenants/tenancy.ts'
 
 /** Generated names such as `counter$7` per thread: seven base-36 digits, or 21 hours at a million per second. */
 export const keysPerThread: number = 36 ** 7
@@ -222,6 +223,8 @@ export interface Host {
   idSecret: () => string | undefined
   /** Set if the node holds its stored work. */
   heldWork: HeldWork | undefined
+  /** Set if an app has tenants. */
+  tenancy: Tenancy | undefined
   /** Finds the first unserializable value in a payload. */
   findPayloadProblem(payload: unknown): { readonly path: string; readonly what: string } | undefined
   readonly traces: {

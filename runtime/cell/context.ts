@@ -11,6 +11,8 @@ export type NextKey = (path: string, name: string) => string
 /** The actor or workflow run that answers for the promises and callbacks that its code leaves behind. */
 export interface Owner {
   readonly path: string
+  /** Set for a workflow's run. */
+  readonly tenant?: string
   /** Rises with each attempt of the workflow step that is running. */
   readonly round?: number | undefined
   /** Set within a workflow step: reports that it has called the `flow` of its run. */

@@ -19,6 +19,8 @@ export const formatLevels = {
   keyedCalls: 11,
   managedSchedules: 11,
   gatewayObjects: 11,
+  /** Their tokens and tombstones. A node of the previous release would not keep tenants apart. */
+  tenants: 11,
 } as const
 
 /** Logged once for data that was last used with a release before 0.9.0, whose defaults may have differed. */

@@ -34,6 +34,8 @@ export type NodeRequest =
   | { readonly type: 'stuck'; readonly path: string; readonly report?: StuckReport }
   /** Answers whether the path looks like an entity's, although no running node has such a type or root. */
   | { readonly type: 'lacks-type'; readonly path: string }
+  /** Answers whether the erasure of this tenant has begun. */
+  | { readonly type: 'tenant-erased'; readonly tenant: string }
   | { readonly type: 'members'; readonly group: string }
   | {
       readonly type: 'subscribe'

@@ -31,6 +31,8 @@ export type Where<F = IndexFields> = {
 }
 
 export interface Query<F = IndexFields> {
+  /** Only the entities of this tenant. A user's client must give it, and code in a tenant need not. */
+  readonly tenant?: string | undefined
   readonly where?: Where<F> | undefined
   /** Only the entities with these keys, up to 1,000. One that is not in the index has no row. */
   readonly keys?: readonly string[] | undefined

@@ -354,6 +354,8 @@ export interface Self<S = unknown, E = unknown, R = unknown> {
   state: S
   readonly ref: Ref
   readonly path: string
+  /** In an app with `tenants`, the key up to its first slash. Empty for a shared actor. */
+  readonly tenant: string
   readonly log: Log
   readonly node: NodeAccess
   /** The open resources. Do not keep them elsewhere: a move replaces them. */
@@ -532,6 +534,8 @@ export interface Viewer {
   /** With all the roles that they include. */
   readonly roles: readonly string[]
   readonly kind: 'anonymous' | 'system' | 'user' | 'token'
+  /** For an entity of a tenant: the caller's roles there, with all that they include. */
+  readonly tenantRoles?: readonly string[]
 }
 
 /** Everything `defineActor` takes besides the name. */

@@ -129,6 +129,8 @@ export class ActorDefinition {
   pool: { readonly hasOwnIntensity: boolean } | undefined = undefined
   /** @internal Set for a remote child's proxy: whether part of that child's tree has yet to start. */
   standsForUnready: ((state: unknown) => boolean) | undefined = undefined
+  /** @internal Set by an app with `tenants` that lists it. Its index then has the tenant of each entity. */
+  belongsToTenants = false
   /** An entity with `connections` or `transient`. */
   readonly isRoom: boolean
   readonly creates: ReadonlySet<string> | undefined

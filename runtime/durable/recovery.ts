@@ -14,6 +14,7 @@ import { runHook } from '../cell/hook.ts'
 import { openResources } from '../cell/resources/resources.ts'
 import { expandPreparedPatch } from './state/patches/prepared-patch.ts'
 import { noteErasure } from './state/erasure-mark.ts'
+import { findErasure } from './erased-tenant.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { CapturedDurable, Durability } from './durable-context.ts'
 
@@ -25,6 +26,8 @@ export async function recoverActor(cell: Cell): Promise<void> {
   const { host, incarnation } = cell
   const { spec } = cell.definition
   const durability = durabilityOf(cell)
+  const isErased = host.tenancy !== undefined && (await findErasure(cell, host.tenancy))
+  if (cell.incarnation !== incarnation) return
   const { durable, state, isConverted, hasLostBase } = await recovered(cell, durability)
   if (cell.incarnation !== incarnation) {
     durability.journal.release(cell.path, durable.epoch)
@@ -51,6 +54,7 @@ export async function recoverActor(cell: Cell): Promise<void> {
   durable.start()
   const self = host.makeSelf(cell)
   cell.self = self
+  if (isErased) return await durable.settle(false)
   if (cell.definition.resources.length > 0) await openResources(cell)
   if (cell.incarnation !== incarnation) return
   // The message that creates the entity runs these hooks.

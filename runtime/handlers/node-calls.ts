@@ -4,6 +4,8 @@ import { invariant } from '../base/invariant.ts'
 import { withoutMessageContext } from '../cell/hook.ts'
 import { gateOf } from '../messaging/gate-of.ts'
 import { Fault } from '../faults/fault.ts'
+import { limitRequest } from '../cell/tenants/node-requests.ts'
+import { inAllTenants } from '../cell/tenants/scope.ts'
 import type { MoveDestination } from '../definitions/handler-api.ts'
 import type { Log } from '../definitions/actor.ts'
 import type { Cell, Host } from '../cell/cell.ts'
@@ -25,7 +27,8 @@ export async function requestMove({ host, path }: Cell, to: MoveDestination, log
 }
 
 /** As from a worker thread, the request runs after the calling code and outside its context. */
-export async function callNode(host: Host, request: NodeRequest): Promise<unknown> {
+export async function callNode(host: Host, given: NodeRequest): Promise<unknown> {
+  const request = host.tenancy === undefined ? given : limitRequest(host.tenancy, given)
   const cause = host.current ?? contextMessage()
   // Publishing reads a group's members, and an entity then holds the tells themselves.
   const isLookup =
@@ -35,6 +38,6 @@ export async function callNode(host: Host, request: NodeRequest): Promise<unknow
     : gateOf(cause)?.forRequest(`request "${request.type}" of the node`).opened()
   return await withoutMessageContext(host, async () => {
     await opened
-    return await servicesOf(host).call(request)
+    return await inAllTenants(host, () => servicesOf(host).call(request))
   })
 }

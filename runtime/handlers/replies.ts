@@ -56,6 +56,7 @@ export function completeReply(cell: Cell, id: string, answer: (origin: Origin) =
 /** @throws {Fault} `reply-misused` `payload-unencodable` */
 export function forwardMessage(cell: Cell, target: LocalRef, message: Message): void {
   const { name, payload } = message
+  cell.host.tenancy?.check('forward to', target.path)
   const send = prepareForward(cell, { name, payload: target.prepare('forward', name, payload) })
   afterWrites(cell, (fault) => {
     if (fault === undefined) send(target)

@@ -3,6 +3,8 @@ import { Fault } from '../faults/fault.ts'
 import { deadLetterFault } from '../messaging/router.ts'
 import { addActivity, findActivity, removeActivity } from './activities.ts'
 import { servicesOf } from './node-calls.ts'
+import { checkSubscription } from '../cell/tenants/node-requests.ts'
+import { inAllTenants } from '../cell/tenants/scope.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Subscription } from '../definitions/handler-api.ts'
 import type { Activity } from './work.ts'
@@ -13,6 +15,8 @@ export const resubscribeName = '$resubscribe'
 /** @throws {Fault} `message-unknown` `subscription-invalid` `subscriptions-full` */
 export async function subscribe(cell: Cell, subscription: Subscription, name: string): Promise<void> {
   if (!cell.definition.understands(name)) throw deadLetterFault({ to: cell, name }, 'message-unknown')
+  const { tenancy } = cell.host
+  if (tenancy !== undefined) checkSubscription(tenancy, cell.path, subscription)
   const activity: Activity = {
     key: `subscription:${name}`,
     abort: () => release(cell, name),
@@ -20,7 +24,9 @@ export async function subscribe(cell: Cell, subscription: Subscription, name: st
   }
   addActivity(cell, activity)
   try {
-    await servicesOf(cell.host).call({ type: 'subscribe', path: cell.path, name, subscription })
+    await inAllTenants(cell.host, () =>
+      servicesOf(cell.host).call({ type: 'subscribe', path: cell.path, name, subscription }),
+    )
   } catch (error) {
     removeActivity(cell, activity)
     throw error

@@ -41,6 +41,7 @@ import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
 import { runningResource } from '../cell/resources/resource-owner.ts'
 import { copyData } from '../base/copy-data.ts'
 import { describeThrown } from '../faults/thrown.ts'
+import { withScope } from '../cell/tenants/scope.ts'
 import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from '../protocol/call-message.ts'
 import type {
@@ -123,6 +124,7 @@ export class LocalRef implements Ref {
   tell(name: string, payload?: unknown, options?: TellOptions): void {
     if (typeof name !== 'string') throw nameInvalid(this.path)
     const host = this.#host
+    host.tenancy?.check('tell', this.path)
     const cell = this.#cell
     const cause = host.current ?? contextMessage()
     if (cause === undefined && host.dropsResourceTells && runningResource()?.dropsTellTo(this) === true)
@@ -175,7 +177,8 @@ export class LocalRef implements Ref {
   }
 
   ask(name: string, payload?: unknown, options?: AskOptions): Promise<never> {
-    const reply = this.#ask(name, untraced(payload), options)
+    const sent = this.#ask(name, untraced(payload), options)
+    const reply = this.#host.tenancy?.noticingCreation(sent) ?? sent
     observation.observer?.asked(this.path, name, payload, { options, reply })
     return reply
   }
@@ -185,6 +188,7 @@ export class LocalRef implements Ref {
     const cause = host.current ?? contextMessage()
     try {
       if (typeof name !== 'string') throw nameInvalid(this.path)
+      host.tenancy?.check('ask', this.path)
       const timeoutMs = timeoutOf(options)
       payload = this.prepare('ask', name, payload)
       const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
@@ -268,6 +272,7 @@ export class LocalRef implements Ref {
   stream(name: string, payload?: unknown, options?: StreamOptions): AsyncGenerator<never, void> {
     if (typeof name !== 'string') throw nameInvalid(this.path)
     const host = this.#host
+    host.tenancy?.check('stream from', this.path)
     payload = this.prepare('stream', name, payload)
     const header = headerFor(host.current ?? contextMessage(), options)
     const message = {
@@ -285,6 +290,7 @@ export class LocalRef implements Ref {
   async offer(message: string, data?: unknown, options?: OfferOptions): Promise<void> {
     if (typeof message !== 'string') throw nameInvalid(this.path)
     const host = this.#host
+    host.tenancy?.check('offer to', this.path)
     const timeoutMs = timeoutOf(options)
     data = this.prepare('offer', message, data)
     const cause = host.current ?? contextMessage()
@@ -307,14 +313,16 @@ export class LocalRef implements Ref {
   }
 
   watch(observer: (exit: Exit) => void): () => void {
+    this.#host.tenancy?.check('watch', this.path)
     const token = {}
-    const { clock, remoting } = this.#host
+    const { clock, remoting, tenancy } = this.#host
+    const scope = tenancy?.scope
     let isWatching = true
     // Observers run outside actor context, so their exceptions do not fail an actor.
     const onExit = (exit: Exit): void => {
       clock.soon(
         outsideOfActors(() => {
-          if (isWatching) observer(exit)
+          if (isWatching) withScope(scope, () => observer(exit))
         }),
       )
     }
@@ -335,6 +343,7 @@ export class LocalRef implements Ref {
   }
 
   stop(): void {
+    this.#host.tenancy?.check('stop', this.path)
     const stop = (): void => {
       const { cell } = this
       if (cell !== undefined) requestStop(cell)
@@ -344,6 +353,7 @@ export class LocalRef implements Ref {
   }
 
   kill(): void {
+    this.#host.tenancy?.check('kill', this.path)
     const end = (): void => {
       const { cell } = this
       if (cell !== undefined) this.#host.kill(cell)

@@ -42,6 +42,7 @@ import type { Fault } from '../faults/fault.ts'
 import type { Self } from '../definitions/actor.ts'
 import type { Handler } from '../definitions/definition.ts'
 import { holdsForOtherCode } from '../messaging/unknown-message.ts'
+import { refusesAsErased } from '../durable/erased-tenant.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Outcome, Postponed } from '../protocol/envelope.ts'
 
@@ -71,6 +72,8 @@ export function takeTurn(cell: Cell, budget: number): number {
       incarnation = cell.incarnation
       replaceTurnOwner(cell.host.ownerOf(cell))
     }
+    const { tenancy } = cell.host
+    if (tenancy !== undefined && refusesAsErased(cell, envelope, tenancy)) continue
     if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope)
     handle(cell, envelope)
   }

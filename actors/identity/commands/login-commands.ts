@@ -20,7 +20,7 @@ import type { IssuedToken, TokenInfo } from '../tokens.ts'
 
 export type TokenRow = ReturnType<typeof row>
 
-function row(node: Node, { id, kind, name, user, roles, expiresAt, createdBy }: TokenInfo) {
+function row(node: Node, { id, kind, name, user, tenant, roles, expiresAt, createdBy }: TokenInfo) {
   const nameOf = (userId: string): string =>
     accountOf(services(node).replica.records, userId)?.login ?? userId
   return {
@@ -29,6 +29,7 @@ function row(node: Node, { id, kind, name, user, roles, expiresAt, createdBy }: 
     name,
     user: user === undefined ? null : nameOf(user),
     userId: user ?? null,
+    ...(tenant !== undefined && { tenant }),
     roles: roles ?? null,
     expiresAt: isoTime(expiresAt),
     ...(createdBy !== undefined && { createdBy: nameOf(createdBy) }),
@@ -120,9 +121,17 @@ export const loginCommands: readonly AppCommand[] = [
       role: roleOption,
       expires: param.optionOr(param.duration('lifetime', lifetimeBounds), 90 * dayMs),
       service: param.flag('make it independent of your account; administrators only'),
+      tenant: param.option(
+        param.text('make it a token of this tenant, with a role there; administrators only'),
+      ),
     },
     http: { method: 'POST', path: '/tokens', status: 201 },
-    async run({ name, role, expires, service }, { node, caller }) {
+    async run({ name, role, expires, service, tenant }, { app, node, caller }) {
+      if (tenant !== undefined) {
+        await app.authorize(caller, { action: 'token create', role: 'admin' })
+        const wanted = { name, role: roleList(role), lifetimeMs: expires, createdBy: caller.id }
+        return withToken(node, await identity(node).tenantTokens(tenant).create(wanted))
+      }
       const request = { name, roles: roleList(role), lifetimeMs: expires, isService: service }
       return withToken(node, await services(node).tokens.create(caller, request))
     },

@@ -2,7 +2,12 @@
 import { thrownLine } from '../../../runtime/faults/stack-head.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { copyData } from '../../../runtime/base/copy-data.ts'
-import { comparedFields, indexFieldsOf, rowFields } from '../../../runtime/durable/state/index-fields.ts'
+import {
+  comparedFields,
+  indexFieldsOf,
+  rowFields,
+  withTenantField,
+} from '../../../runtime/durable/state/index-fields.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { describeThrown } from '../../../runtime/faults/thrown.ts'
 import { decodeFields, indexFieldsMax, withoutFields, isIntactRow } from '../../features/queries/index.ts'
@@ -91,7 +96,9 @@ export function indexProblem(
 ): Problem | undefined {
   if (definition.spec.index === undefined) return undefined
   try {
-    const fields = rowFields(indexFieldsOf(definition, copyData(state)))
+    const fields = rowFields(
+      withTenantField(definition, row?.id ?? '', indexFieldsOf(definition, copyData(state))),
+    )
     if (comparedFields(definition, fields).length > indexFieldsMax)
       return { level: 'failure', claim: `have more than ${indexFieldsMax} index fields` }
     codec.encode({ events: [['', fields, 0]] }, 'store the fields')

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import type { TrustedPeers } from '../../cluster/authorization/trusted-peers.ts'
+import type { Tenancy } from '../../../runtime/cell/tenants/tenancy.ts'
 
 /** The signal aborts when the app stops, or when the caller of `run` cancels. */
 export type PeerHandler = (input: never, signal: AbortSignal) => unknown
@@ -10,6 +11,7 @@ type Poll = { readonly value: unknown } | 'pending'
 
 interface PeerNode {
   readonly name: string
+  readonly runtime?: { readonly host: { readonly tenancy: Tenancy | undefined } }
   readonly cluster: { readonly trustedPeers: TrustedPeers } | undefined
 }
 
@@ -59,7 +61,11 @@ export class Peers {
 
   /** @throws {Fault} `node-lost` `call-unknown` `call-forbidden`, the handler's fault, or `call-failed` for its other errors */
   async call<T>(nodeName: string, method: string, input?: unknown): Promise<T> {
-    const { name, cluster } = this.#node
+    const { name, cluster, runtime } = this.#node
+    runtime?.host.tenancy?.refuseInTenant(
+      `call "${method}" of a peer, which runs in all tenants`,
+      'Ask an entity instead.',
+    )
     if (nodeName === name) return (await this.#invoke(method, input, this.#stopped)) as T
     if (cluster !== undefined) return await this.#callRemote<T>(cluster.trustedPeers, nodeName, method, input)
     throw new Fault(

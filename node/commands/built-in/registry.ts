@@ -63,6 +63,8 @@ import { importStates } from './entities/import-states.ts'
 import { migrate } from './entities/migrate.ts'
 import { clusterShrink } from './cluster/cluster-shrink.ts'
 import { scheduleActions } from './workflows/schedule-actions.ts'
+import { tenantErase } from './tenants/erase.ts'
+import { tenantExport } from './tenants/export.ts'
 import type { Command } from '../framework/define.ts'
 
 export const builtInCommands: readonly Command[] = [
@@ -131,6 +133,8 @@ export const builtInCommands: readonly Command[] = [
   ...scheduleActions,
   sql,
   exportStates,
+  tenantExport,
+  tenantErase,
   importStates,
   migrate,
   stuckLs,

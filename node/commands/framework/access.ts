@@ -2,6 +2,7 @@
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Role } from './signature.ts'
+import type { Scope } from '../../../runtime/cell/tenants/scope.ts'
 
 /** Who makes a request. `system` is the node's own code or its administrator token, and passes every check. */
 export interface Caller {
@@ -9,6 +10,30 @@ export interface Caller {
   readonly roles: readonly string[]
   readonly kind: 'anonymous' | 'system' | 'user' | 'token'
   readonly attributes?: Readonly<Record<string, unknown>> | undefined
+  /** Set for a tenant's token. Its `roles` then hold only in this tenant, and it has no global role, not even `user`. */
+  readonly tenant?: string | undefined
+}
+
+/** An authorized request. */
+export interface Admission {
+  /** With its roles in the request's tenant. */
+  readonly caller: Caller
+  /** Undefined on a node without tenants, and for a built-in command. */
+  readonly scope?: Scope | undefined
+}
+
+/** Not a member of `Caller`, so that no login can claim them, and no copy takes them to another tenant. */
+const tenantRoles = new WeakMap<Caller, readonly string[]>()
+
+/** Returns a copy of the caller for one request in one tenant. */
+export function withTenantRoles(caller: Caller, roles: readonly string[]): Caller {
+  const entered = { ...caller }
+  tenantRoles.set(entered, Object.freeze(roles))
+  return entered
+}
+
+export function tenantRolesOf(caller: Caller): readonly string[] {
+  return tenantRoles.get(caller) ?? []
 }
 
 export interface AccessRequest {
@@ -97,6 +122,8 @@ export const operatorRoleNames: readonly string[] = Object.keys(builtInRoles)
 
 export class Access {
   provider: AuthProvider | undefined
+  /** The roles that hold in one tenant. A global role of such a name counts for nothing. */
+  tenantRoleNames: ReadonlySet<string> = new Set()
   readonly #roles = new Map(Object.entries(builtInRoles))
   readonly #listeners = new Set<(event: AuditEvent) => void>()
   readonly #intentRecorders = new Set<(event: AuditIntent) => unknown>()
@@ -126,17 +153,22 @@ export class Access {
   /** A caller's roles, with all that they include. */
   rolesOf(caller: Caller): Set<string> {
     if (caller.kind === 'anonymous') return new Set(['public'])
+    if (caller.tenant !== undefined) return new Set(['public', ...tenantRolesOf(caller)])
     const roles = new Set(['public', 'user', ...caller.roles])
     for (const role of roles) {
       const included = role === 'admin' ? this.roles : (this.#roles.get(role)?.includes ?? [])
       for (const one of included) roles.add(one)
     }
+    for (const role of this.tenantRoleNames) if (!tenantRolesOf(caller).includes(role)) roles.delete(role)
+    for (const role of tenantRolesOf(caller)) roles.add(role)
     return roles
   }
 
   hasRole(caller: Caller, role: Role): boolean {
     if (role === 'public' || caller.kind === 'system') return true
-    if (caller.kind !== 'anonymous' && (role === 'user' || caller.roles.includes(role))) return true
+    const isGlobal =
+      caller.kind !== 'anonymous' && caller.tenant === undefined && !this.tenantRoleNames.has(role)
+    if (isGlobal && (role === 'user' || caller.roles.includes(role))) return true
     const roles = this.rolesOf(caller)
     return roles.has(role) || roles.has('admin')
   }

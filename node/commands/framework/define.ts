@@ -80,7 +80,9 @@ export function defineCommand<I, D>(declaration: Declaration<NoInfer<I>, NoInfer
   if (typeof role !== 'string') throw commandInvalid(name, 'it has no role')
   if (http?.path.startsWith('/') === false) throw commandInvalid(name, 'its HTTP path must begin with "/"')
   for (const [, key = ''] of http?.path.matchAll(/:(\w+)/g) ?? [])
-    if (!(key in parameters)) throw commandInvalid(name, `":${key}" in its HTTP path is not a parameter`)
+    // The app decides whether Troupe adds the tenant, and checks that when it starts.
+    if (!(key in parameters) && key !== 'tenant')
+      throw commandInvalid(name, `":${key}" in its HTTP path is not a parameter`)
   if (typeof name !== 'string' || !/^[a-z][\w-]*( [a-z][\w-]*){0,2}$/.test(name))
     throw commandInvalid(name, 'the name must be one to three lower-case words')
   if (typeof declaration.summary !== 'string') throw commandInvalid(name, 'it has no summary')

@@ -36,6 +36,8 @@ export interface CommandMetadata {
   readonly details?: string
   readonly risk: Risk
   readonly role: Role
+  /** See `AppCommandSpec`. */
+  readonly tenant?: 'any' | 'all' | undefined
   /** Whole lines, at least one. */
   readonly examples: readonly string[]
   readonly http?: HttpBinding

@@ -24,6 +24,7 @@ export interface ServedNode extends EventSources {
   readonly definitions: Definitions
   readonly entityManager: EntityManager
   readonly admin: object
+  readonly apps: { readonly tenants: { isErased(tenant: string): Promise<boolean> } | undefined }
   readonly queries: LazyQueries
   readonly listedTypes: ListedTypes | undefined
   registerType(definition: ActorDefinition): void
@@ -92,6 +93,8 @@ export class MainServices implements NodeServices {
         return node.entityManager.stuck.report(request.path, request.report)
       case 'lacks-type':
         return this.#lacksType(request.path)
+      case 'tenant-erased':
+        return await node.apps.tenants?.isErased(request.tenant)
       case 'hung':
         return node.entityManager.hung.report(request.items, request.ended)
       case 'join':

@@ -1,5 +1,6 @@
 // Tracks the queries and entities that a live value was computed from, and wakes it when a write can affect them.
 import { PlanMatcher } from '../queries/index.ts'
+import { tenantOfPath } from '../../../runtime/contracts/tenant-key.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
 import type { QueryAccess, QueryPlan } from '../queries/index.ts'
 import type { LiveQuery } from './query-waker.ts'
@@ -7,7 +8,7 @@ import type { LiveQuery } from './query-waker.ts'
 /** Each returns a function that removes the listener. */
 export interface ChangeSources {
   listenToQuery(type: string, query: LiveQuery, wake: () => void): () => void
-  listenToEntity(path: string, wake: () => void): () => void
+  listenToEntity(path: string, wake: (changed?: readonly string[]) => void): () => void
 }
 
 export class Dependencies {
@@ -51,6 +52,14 @@ export class Dependencies {
   /** Call before reading. @param path that of an entity, or a type for all of its entities */
   entity(path: string): void {
     this.#removers?.push(this.#sources.listenToEntity(path, () => this.wake()))
+  }
+
+  /** Like `entity` for a type, of which only one tenant's entities are read. */
+  typeInTenant(type: string, tenant: string): void {
+    const wakeIfOwn = (changed?: readonly string[]): void => {
+      if (changed?.some((path) => tenantOfPath(path) === tenant) !== false) this.wake()
+    }
+    this.#removers?.push(this.#sources.listenToEntity(type, wakeIfOwn))
   }
 
   close(): void {

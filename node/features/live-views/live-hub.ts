@@ -148,7 +148,7 @@ export class LiveHub implements ChangeSources {
     return () => (remove(), waker.isEmpty && this.#wakers.delete(type))
   }
 
-  listenToEntity(path: string, wake: () => void): () => void {
+  listenToEntity(path: string, wake: (changed?: readonly string[]) => void): () => void {
     return this.#monitor.listen(path, wake)
   }
 

@@ -1,6 +1,7 @@
 // Wakes the live queries of one type that a write can affect: those that had the entity, and those that match it now.
 import { comparePlaces, MatchedRow, MatcherSet, placeOf, queryRowsMax } from '../queries/index.ts'
 import { entityPath } from '../../../runtime/contracts/entity-key.ts'
+import { tenantOfPath } from '../../../runtime/contracts/tenant-key.ts'
 import type { Place, PlanMatcher } from '../queries/index.ts'
 import type { QueryResult } from '../../../runtime/contracts/query.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
@@ -55,7 +56,7 @@ export class QueryWaker {
   #noted(paths: readonly string[] | undefined): void {
     // Running a single query costs no more than reading the rows, unless most writes are beyond its page.
     const isSingle = this.#queries.size === 1 && this.#queries.keys().every(({ end }) => end === undefined)
-    if (paths === undefined || isSingle) return this.#wakeAll()
+    if (paths === undefined || isSingle) return this.#wakeAll(paths)
     for (const path of paths) this.#changed.add(path)
     if (!this.#isRunning) void this.#run()
   }
@@ -66,7 +67,7 @@ export class QueryWaker {
       const changed = this.#changed
       this.#changed = new Set()
       const rows = await this.#rowsOf([...changed]).catch(() => undefined)
-      if (rows === undefined) this.#wakeAll()
+      if (rows === undefined) this.#wakeAll([...changed])
       else this.#wakeAffected(changed, rows)
       await new Promise<void>((resolve) => void this.#monitor.clock.after(liveQueryIntervalMsMin, resolve))
     }
@@ -90,17 +91,28 @@ export class QueryWaker {
     const including = new Set(
       matched.flatMap((row) => this.#matchers.including(row).filter((query) => !isBeyondEnd(query, row))),
     )
+    const concerns = concernOf([...changed])
     for (const [query, wake] of this.#queries) {
       const { paths, missed } = query
+      if (!concerns(query)) continue
       if (including.has(query)) wake()
       else if (missed !== undefined) missed.push(changed)
       else if (paths?.isDisjointFrom(changed) !== true) wake()
     }
   }
 
-  #wakeAll(): void {
-    for (const wake of this.#queries.values()) wake()
+  /** @param changed undefined if any entity may have changed */
+  #wakeAll(changed: readonly string[] | undefined): void {
+    const concerns = changed && concernOf(changed)
+    for (const [query, wake] of this.#queries) if (concerns?.(query) !== false) wake()
   }
+}
+
+/** Returns whether one of these entities is in a query's tenant, if it has one. */
+function concernOf(changed: readonly string[]): (query: LiveQuery) => boolean {
+  let tenants: ReadonlySet<string> | undefined
+  return ({ matcher: { plan } }) =>
+    plan.tenant === undefined || (tenants ??= new Set(changed.map(tenantOfPath))).has(plan.tenant)
 }
 
 function isBeyondEnd({ matcher: { plan }, end }: LiveQuery, row: MatchedRow): boolean {

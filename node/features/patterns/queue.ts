@@ -52,7 +52,7 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
     // Messages share commits, and an admission leaves only once it is durable.
     outputGate: true,
     snapshots: { every: 5_000, deletesEvents: true },
-    internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'check'],
+    internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'dropTenant', 'check'],
     started: (self) => waitsOf(self).activated(),
     on: {
       request(self, request: QueueRequest) {
@@ -81,6 +81,16 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
         admit(self, options)
       },
       vacate: (self, id: string) => vacate(self, id, options),
+      /** The runs of an erased tenant can no longer release their slots. */
+      dropTenant(self, tenant: string) {
+        const { holders, waiting } = self.state
+        const { tenancy } = localRef(self.ref).host
+        const requests = [holders, ...waiting.values()].flatMap((line) =>
+          Array.from<QueueRequest>(line.values()),
+        )
+        for (const { id, run } of requests) if (tenancy?.tenantAt(run) === tenant) release(self, id, options)
+        admit(self, options)
+      },
       check(self) {
         const { state } = self
         checkTimesMs.delete(state)

@@ -4,6 +4,8 @@ import { copyData } from '../../../runtime/base/copy-data.ts'
 import { defineActor } from '../../../runtime/definitions/definition.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { LocalRef } from '../../../runtime/messaging/ref.ts'
+import { allTenants, inAllTenants, withScope } from '../../../runtime/cell/tenants/scope.ts'
+import { tenancyOf } from '../../../runtime/durable/self-node.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Groups, NodeAccess, Ref, Self } from '../../../runtime/definitions/actor.ts'
 
@@ -40,26 +42,46 @@ export interface Topic<T = unknown> {
 /** Names a topic; nothing is started or stored. @throws {Fault} `topic-invalid` */
 export function topic<T = unknown>(name: string): Topic<T> {
   const group = groupOf(name)
+  // A subscriber has agreed to the topic's messages, whichever tenant it is in.
+  const checked = <R>(context: TopicContext, run: () => Promise<R>, subscriber?: string): Promise<R> => {
+    const tenancy = tenancyOf(groupsOf(context))
+    if (tenancy === undefined) return run()
+    return Promise.try(() => {
+      tenancy.checkTopic(name)
+      if (subscriber !== undefined) tenancy.check('change the topics of', subscriber)
+      return withScope(allTenants, run)
+    })
+  }
+  const change = (how: 'join' | 'leave', args: Subscriber): Promise<void> => {
+    const subscriber = args.length === 1 ? args[0] : args[1]
+    return checked(args[0], () => groupsOf(args[0])[how](group, subscriber), subscriber.path)
+  }
   return {
     name,
-    async publish(context, given) {
-      // It may be a part of a state, which the next message changes.
-      const message = 'groups' in context ? given : copyData(given)
-      const subscribers = await groupsOf(context).members(group)
-      let key: string | undefined
-      for (const subscriber of subscribers) {
-        // An app's own subscriber gets exactly `Published`.
-        const isListener =
-          subscriber instanceof LocalRef && subscriber.path.includes(`/${topicListenerName}$`)
-        if (isListener)
-          subscriber.tell('published', { topic: name, message, key: (key ??= nextKey(subscriber.host)) })
-        else subscriber.tell('published', { topic: name, message })
-      }
-      return subscribers.length
+    publish: (context, given) =>
+      checked(context, async () => {
+        // It may be a part of a state, which the next message changes.
+        const message = 'groups' in context ? given : copyData(given)
+        const subscribers = await groupsOf(context).members(group)
+        let key: string | undefined
+        for (const subscriber of subscribers) {
+          // An app's own subscriber gets exactly `Published`.
+          const isListener =
+            subscriber instanceof LocalRef && subscriber.path.includes(`/${topicListenerName}$`)
+          if (isListener)
+            subscriber.tell('published', { topic: name, message, key: (key ??= nextKey(subscriber.host)) })
+          else subscriber.tell('published', { topic: name, message })
+        }
+        return subscribers.length
+      }),
+    subscribe: (...args) => change('join', args),
+    unsubscribe: (...args) => change('leave', args),
+    listen(node, listener) {
+      const scope = tenancyOf(node.groups)?.scope
+      return checked(node, () =>
+        listen(node, group, (message) => withScope(scope, () => listener(message as T))),
+      )
     },
-    subscribe: (...args) => groupsOf(args[0]).join(group, args.length === 1 ? args[0] : args[1]),
-    unsubscribe: (...args) => groupsOf(args[0]).leave(group, args.length === 1 ? args[0] : args[1]),
-    listen: (node, listener) => listen(node, group, (message) => listener(message as T)),
   }
 }
 
@@ -69,7 +91,8 @@ export function listenWithKeys(
   name: string,
   listener: KeyedListener,
 ): Promise<() => Promise<void>> {
-  return listen(node, groupOf(name), listener)
+  const host = { tenancy: tenancyOf(node.groups) }
+  return listen(node, groupOf(name), (message, key) => inAllTenants(host, () => listener(message, key)))
 }
 
 /** @throws {Fault} `topic-invalid` */
@@ -122,7 +145,7 @@ async function listen(node: TopicNode, group: string, listener: KeyedListener): 
   return async () => {
     if (!isListening) return
     isListening = false
-    await node.groups.leave(group, ref)
+    await inAllTenants({ tenancy: tenancyOf(node.groups) }, () => node.groups.leave(group, ref))
     ref.stop()
   }
 }

@@ -20,6 +20,8 @@ export const eventStreamsMax = 256
 export interface ProjectionsContext extends Omit<ClusterReaderContext, 'journal' | 'codec'> {
   /** Whether other nodes write events to journals of their own, as in an embedded cluster. */
   hasOtherJournals?(): boolean
+  /** Throws unless the running code may read every actor's events. */
+  checkReader?(attempt: string): void
   /** Undefined on a node without a journal. */
   durability(): { readonly journal: Journal; readonly codec: CommitCodec } | undefined
 }
@@ -89,6 +91,7 @@ export class Projections {
   }
 
   #journal(attempt: string): CheckpointContext {
+    this.#context.checkReader?.(attempt)
     if (this.#isClosed) throw closed(attempt)
     const durability = this.#context.durability()
     if (durability !== undefined) return { ...this.#context, ...durability }

@@ -30,6 +30,7 @@ import { BuildPace } from './indexes/versions/build-pace.ts'
 import { hostCodec } from '../../journal/host-codec.ts'
 import { ResultCache } from './cache/result-cache.ts'
 import { invariant } from '../../../runtime/base/invariant.ts'
+import { withTenantField } from '../../../runtime/durable/state/index-fields.ts'
 import type { BackendContext, QueryBackend } from './backends/query-backend.ts'
 import type { ChangeFollower } from './cache/change-follower.ts'
 import type { QuerySource } from './backends/run-query.ts'
@@ -144,11 +145,14 @@ export class NodeQueries {
   }
 
   /** Takes the fields that a local entity has computed for a committed record. */
-  update(update: IndexUpdate, version: number): void {
+  update(given: IndexUpdate, version: number): void {
+    const [path, seq, fields] = given
+    const { definition } = this.#deps.types.get(typeOf(path)) ?? {}
+    const update: IndexUpdate =
+      definition?.belongsToTenants === true ? [path, seq, withTenantField(definition, path, fields)] : given
     this.indexes?.update(update, version)
     const { mirror } = this.embedded ?? {}
-    if (mirror && this.#deps.types.get(typeOf(update[0]))?.definition.version === version)
-      mirror.rows.send(update)
+    if (mirror && definition?.version === version) mirror.rows.send(update)
   }
 
   /** See `CopyReader.records`. */
@@ -223,7 +227,10 @@ export class NodeQueries {
   }
 
   #checkSupported(type: string, plan: QueryPlan): void {
-    const { search, carries = [] } = this.#definitionOf(type).spec
+    const { spec, belongsToTenants } = this.#definitionOf(type)
+    const { search, carries = [] } = spec
+    if (plan.tenant !== undefined && !belongsToTenants)
+      throw queryInvalid(`"${type}" does not belong to tenants, so the query takes no tenant`)
     const carried = usedFields(plan).find((field) => carries.includes(field))
     if (carried !== undefined)
       throw queryInvalid(`"${carried}" is only carried; remove it from carries to compare it`)

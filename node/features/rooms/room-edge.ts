@@ -7,6 +7,7 @@ import { AppClock } from '../../platform/app-clock.ts'
 import { reportGone } from './edge-channel.ts'
 import { RoomLink } from './room-link.ts'
 import { beatMs } from './room-protocol.ts'
+import { inAllTenants } from '../../../runtime/cell/tenants/scope.ts'
 import type { NodeAccess } from '../../../runtime/definitions/actor.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Watch } from '../live-views/live-hub.ts'
@@ -93,7 +94,7 @@ export class RoomEdge {
 
   receive(batch: Batch): EdgeId {
     // What the sockets do in response must not count as a part of this actor's message.
-    withoutMessageContext(this.#host, () => this.#deliver(batch))
+    withoutMessageContext(this.#host, () => inAllTenants(this.#host, () => this.#deliver(batch)))
     return this.#id
   }
 

@@ -15,10 +15,13 @@ import {
   sqlStatementsMax,
 } from './sql-limits.ts'
 import { SqlSession } from './sql-session.ts'
+import { allTenants, noTenant } from '../../../runtime/cell/tenants/scope.ts'
+import { SystemClock } from '../../platform/system/system-clock.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Asker, EngineLink, EngineOptions, Parsed, SqlResult } from './engine/protocol.ts'
 import type { SessionDeps } from './sql-session.ts'
+import type { Scope } from '../../../runtime/cell/tenants/scope.ts'
 
 const refreshEveryMs = 30_000
 const unusedMsMost = 3_600_000
@@ -45,6 +48,8 @@ export interface Statement {
   readonly rowsMax: number
   /** An operator gets more time, and may use the clock. */
   readonly asker: Asker
+  /** Default: all tenants. */
+  readonly scope?: Scope | undefined
   /** Ends the statement. Only for operators, since reads share their results. */
   readonly signal?: AbortSignal
   /** A watch runs it again. Such statements take turns, and leave half of the time to the others. */
@@ -192,6 +197,7 @@ export class NodeSql {
         tables: parsed.tables,
         rowsMax,
         asker,
+        scope: scopeFor(used, statement.scope),
         limits,
       }
       if (session === this.#session) return await session.run(used, request, limitMs, statement.signal)
@@ -255,7 +261,11 @@ export class NodeSql {
     this.#session?.close()
     const [startMs, stallMs] = [clock.now(), stallMsLeast * this.#backoff]
     const ended = (): void => this.#engineEnded(session, startMs)
-    const link = this.#deps.startEngine({ memoryMiB: sqlMemoryMiB(), stallMs, ended })
+    const link = this.#deps.startEngine({
+      memoryMiB: sqlMemoryMiB(!(clock instanceof SystemClock)),
+      stallMs,
+      ended,
+    })
     const session: SqlSession = new SqlSession(new EngineClient(link), {
       ...this.#deps,
       hasQueue: (caller) => (this.#open.byCaller.get(caller) ?? 0) > 1,
@@ -301,6 +311,12 @@ export class NodeSql {
     this.#refresh?.cancel()
     this.#session = this.#refresh = undefined
   }
+}
+
+/** As plain data. Statements that use only shared types have the same result in every tenant, and set no variable. */
+function scopeFor(used: readonly ActorDefinition[], scope: Scope = allTenants): Scope {
+  if (!used.some(({ belongsToTenants }) => belongsToTenants)) return noTenant
+  return scope.kind === 'tenant' ? { kind: 'tenant', tenant: scope.tenant } : scope
 }
 
 function isBindable(value: unknown): boolean {

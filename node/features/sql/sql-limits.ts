@@ -15,9 +15,10 @@ export const sqlMemoryMiBDefault = 1_024
 
 export const sqlMemoryVariable = 'TROUPE_SQL_MEMORY_MIB'
 
-/** @throws {Fault} `option-invalid` */
-export function sqlMemoryMiB(): number {
+/** @param isSimulated the result must then not depend on the machine @throws {Fault} `option-invalid` */
+export function sqlMemoryMiB(isSimulated: boolean = false): number {
   const given = process.env[sqlMemoryVariable]
+  if (given === undefined && isSimulated) return sqlMemoryMiBDefault
   if (given === undefined) return Math.min(sqlMemoryMiBDefault, Math.floor(memoryLimitBytes() / 4 / 2 ** 20))
   if (/^[1-9]\d{1,6}$/.test(given)) return Number(given)
   throw new Fault('option-invalid', `Cannot run SQL: ${sqlMemoryVariable} is not a number of MiB from 10`, {

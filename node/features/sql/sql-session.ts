@@ -216,7 +216,8 @@ export class SqlSession {
   }
 
   async #start(copies: readonly TypeCopy[], request: RunRequest): Promise<SqlResult> {
-    const [path, problem] = copies.flatMap(({ problems }) => [...problems.entries().take(1)])[0] ?? []
+    const { scope } = request
+    const [path, problem] = copies.flatMap((copy) => copy.firstProblems(scope))[0] ?? []
     if (problem?.code === 'definition-differs')
       throw new Fault('definition-differs', `Cannot run SQL: ${problem.message}`, {
         hint: 'Ask a node with the release that wrote the entity, or deploy that release.',
@@ -228,7 +229,7 @@ export class SqlSession {
       )
     const { asker } = request
     if (asker.kind === 'operator') return await this.engine.call('run', request)
-    const key = `${namesOf(copies)}\n${request.rowsMax} ${payloadDigest(request.values)} ${request.text}`
+    const key = `${namesOf(copies)} ${JSON.stringify(scope)}\n${request.rowsMax} ${payloadDigest(request.values)} ${request.text}`
     const [versions, cached] = [versionsOf(copies), this.#cache.get(key)]
     // A caller with a long queue must not take others into it.
     const isHeldUp = (caller = asker.caller): boolean =>

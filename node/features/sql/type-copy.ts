@@ -9,6 +9,7 @@ import { memoryBudget } from '../../platform/memory/memory-budget.ts'
 import { adviceFor } from './column-advice.ts'
 import { cellBytes } from './engine/protocol.ts'
 import { cellsOf } from './rows.ts'
+import { tenantOfPath } from '../../../runtime/contracts/tenant-key.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Table } from '../../../runtime/definitions/sql-tables.ts'
 import type { EntityChanges, FoundChanges } from '../changes/entity-changes.ts'
@@ -16,6 +17,7 @@ import type { EntityWalk } from '../changes/entity-walk.ts'
 import type { EngineClient } from './engine/engine-client.ts'
 import type { Cell, EngineCalls } from './engine/protocol.ts'
 import type { EntityPage, WalkedEntity } from '../changes/change-calls.ts'
+import type { Scope } from '../../../runtime/cell/tenants/scope.ts'
 
 const pathsPerPage = 256
 /** Changed entities whose rows wait for the end of a catch-up. More are applied at once, which no statement sees. */
@@ -77,6 +79,13 @@ export class TypeCopy {
     return this.#buffered.size >= bufferedMost.entities || this.#bufferedBytes >= bufferedMost.bytes
   }
 
+  /** The first of the `problems` that the scope would see, if there is one. */
+  firstProblems(scope: Scope): [path: string, problem: Problem][] {
+    const isShared = scope.kind !== 'tenant' || !this.definition.belongsToTenants
+    const seen = this.problems.entries().filter(([path]) => isShared || tenantOfPath(path) === scope.tenant)
+    return seen.take(1).toArray()
+  }
+
   /** Fills the tables anew. No statement may use them meanwhile. */
   async load(): Promise<void> {
     invariant(!this.isLoaded, 'A complete copy was loaded again')
@@ -89,6 +98,7 @@ export class TypeCopy {
         name: table.name,
         columns: columnsOf(table),
         advice: adviceFor(this.definition, table),
+        belongsToTenants: this.definition.belongsToTenants,
       })),
     )
     for await (const page of this.#pages(undefined)) {

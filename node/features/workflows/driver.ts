@@ -412,9 +412,10 @@ export class RunDriver {
 }
 
 /** A workflow may await a failed helper much later, and a restart would only repeat the same rejection. */
-function ownerOfRun({ path, log }: WorkflowSelf): Owner {
+function ownerOfRun({ path, tenant, log }: WorkflowSelf): Owner {
   return {
     path,
+    tenant,
     rejected(reason) {
       if (Fault.is(reason)) return
       const { message, details } = rejectionLine(reason)

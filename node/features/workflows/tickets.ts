@@ -40,7 +40,7 @@ export class Tickets {
     this.#unfinished.delete(id)
   }
 
-  issue({ queue, key = '', priority = 0 }: QueuedAs): Ticket {
+  issue({ queue, key = this.#self.tenant, priority = 0 }: QueuedAs): Ticket {
     const { path } = this.#self.entity(queue, queueKey)
     return { id: randomId(localRef(this.#self.ref).host.random), queue: path, key, priority }
   }

@@ -155,6 +155,8 @@ export type SignalOf<S> = unknown extends S
 export interface Flow<S = unknown> {
   /** The entity key. */
   readonly id: string
+  /** In an app with `tenants`, the key up to its first slash. Empty for a shared workflow. */
+  readonly tenant: string
   /** Who started the run; undefined if no client did. Its asks carry this as `metadata.caller`. */
   readonly caller: string | undefined
   /**

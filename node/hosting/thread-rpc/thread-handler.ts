@@ -8,7 +8,7 @@ import { activationStats } from '../entities/entity-view.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { explainFrom } from './unavailable.ts'
 import { unfinishedWork } from '../threads/unfinished-work.ts'
-import { settingsTable } from '../threads/app-settings.ts'
+import { addSettings } from '../threads/app-settings.ts'
 import { RootStopper } from '../threads/stop-order.ts'
 import { actorBytesOf } from '../threads/actor-memory.ts'
 import { decisionsOf } from '../../../runtime/durable/transaction/decisions.ts'
@@ -74,7 +74,7 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     survey: ({ path, isWeighed }) => preflightOf(rootAt(endpoint, { top: path }), { isWeighed }),
     load: (file) => rootHost.definitions.load(file),
     'app-settings'(settings) {
-      Object.assign(settingsTable(endpoint.runtime.host), settings)
+      addSettings(endpoint.runtime.host, settings)
       return null
     },
     unavailable(units) {

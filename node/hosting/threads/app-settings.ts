@@ -1,7 +1,10 @@
 // Gives actors in any thread their app's configuration and data folder.
 import { Fault } from '../../../runtime/faults/fault.ts'
+import { Tenancy } from '../../../runtime/cell/tenants/tenancy.ts'
 import type { Self } from '../../../runtime/definitions/actor.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+import type { TenantTable } from '../../../runtime/cell/tenants/tenancy.ts'
+import type { Host } from '../../../runtime/cell/cell.ts'
 
 export interface AppSettings<C = unknown> {
   /** The validated configuration. */
@@ -13,6 +16,8 @@ export interface AppSettings<C = unknown> {
   readonly clusterKey?: string
   /** The node has started without any data, and no loaded app shares by login name. @internal */
   readonly isFreeOfNames?: boolean
+  /** Of the app that has tenants. @internal */
+  readonly tenantTable?: TenantTable
 }
 
 /** By app name. */
@@ -26,6 +31,12 @@ export function settingsTable(host: object): SettingsTable {
   const table = tables.get(host) ?? (Object.create(null) as SettingsTable)
   tables.set(host, table)
   return table
+}
+
+/** Adds to the settings of a thread. A worker may have an app's definitions without the app, so it learns of tenants here. */
+export function addSettings(host: Host, added: Readonly<Record<string, unknown>> = {}): void {
+  for (const { tenantTable } of Object.values<AppSettings>(Object.assign(settingsTable(host), added)))
+    if (tenantTable !== undefined) host.tenancy = new Tenancy(host, tenantTable, host.tenancy?.erased)
 }
 
 /**

@@ -144,7 +144,8 @@ export class ActorGateway {
     const checks = await Promise.allSettled(names.map((one) => check(one, caller)))
     const allowed = names.filter((_, index) => checks[index]?.status === 'fulfilled')
     if (allowed.length === 0) throw (checks[0] as PromiseRejectedResult).reason
-    const asksItself = selfChecks.isUsed
+    const { tenancy } = this.#node.runtime.host
+    const asksItself = selfChecks.isUsed || allowed.some((one) => tenancy?.isTenantEntity(one) === true)
     accepted({
       path: allowed.at(-1) ?? name,
       decidesAccess: (now) => asksItself || guard.mustAskRoom(now),

@@ -22,6 +22,8 @@ import { addSessionRoutes } from './routes/session-routes.ts'
 import { OtherReleases } from './other-releases.ts'
 import { SocketServer } from './sockets/socket-server.ts'
 import { countRoutes } from './routes/counted-routes.ts'
+import { admitToTenant, scopeRoutes } from './routes/tenant-routes.ts'
+import { allTenants, withScope } from '../../../runtime/cell/tenants/scope.ts'
 import type { Server } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Caller } from '../../commands/framework/access.ts'
@@ -125,13 +127,17 @@ async function addCors(http: FastifyInstance, { node, origins, frontEnd }: HttpD
 
 /** Runs before the body is read. It stays synchronous where it can, because every request pays for it. */
 function addRequestChecks(http: FastifyInstance, { node, guard, authenticator, tokenOf }: HttpContext): void {
+  const { tenants } = node.apps
+  // A request must not inherit the tenant of an earlier one on its connection.
+  if (tenants !== undefined) http.addHook('onRequest', (_, __, proceed) => withScope(allTenants, proceed))
   const admit = (request: FastifyRequest, caller: Caller): Promise<void> | undefined => {
-    const { role = 'admin', rateLimit, url } = request.routeOptions.config
+    const { role = 'admin', tenant, rateLimit, url } = request.routeOptions.config
     request.caller = caller
     if (rateLimit !== false) guard.checkRate(caller, request.raw)
-    if (role === 'public' || request.is404) return undefined
-    const method = request.method === 'HEAD' ? 'GET' : request.method
-    return node.apps.access.authorize(caller, { action: `route ${method} ${url}`, role })
+    const takesTenant = tenants?.takesTenant({ role, tenant }) === true
+    if ((role === 'public' && !takesTenant) || request.is404) return undefined
+    const access = { action: `route ${request.method === 'HEAD' ? 'GET' : request.method} ${url}`, role }
+    return takesTenant ? admitToTenant(tenants, request, access) : node.apps.access.authorize(caller, access)
   }
   http.decorateRequest('caller')
   http.addHook('onRequest', (request, reply, proceed) => {
@@ -164,6 +170,7 @@ async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContex
           proceed(isAllowed ? undefined : changeRefused())
         })
       scope.addHook('onRoute', (route) => void (route.handler = hidingNested(route.handler)))
+      if (node.apps.tenants !== undefined) scopeRoutes(scope, node.apps.tenants, spec.name)
       const added: unknown = spec.routes?.(scope, context)
       // A returned Fastify instance is a thenable that must not be awaited here.
       if (added instanceof Promise) await added

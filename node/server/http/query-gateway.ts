@@ -1,10 +1,11 @@
 // Runs clients' queries, limited to the entities that an app exposes to the caller.
-import { decideQuery } from '../../apps/access-decision.ts'
+import { decideQuery, enterForQuery } from '../../apps/access-decision.ts'
 import { planQuery, seesAllRows } from '../../features/queries/index.ts'
 import { runsForUser } from '../../features/workflows/operator/user-status.ts'
 import { bodyOfWorkflow } from '../../features/workflows/workflow.ts'
 import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
 import { requestInvalid } from './fault-status.ts'
+import { tenantRolesOf } from '../../commands/framework/access.ts'
 import type { QueryAccess } from '../../features/queries/index.ts'
 import type { Caller } from '../../commands/framework/access.ts'
 import type { JsonObject } from './json.ts'
@@ -16,7 +17,7 @@ export const clientQueryMsMax = 60_000
 
 /** @throws {Fault} `request-invalid` `auth-required` `access-denied`, and those of `node.query` */
 export async function queryFor(node: Node, caller: Caller, request: JsonObject): Promise<unknown> {
-  const { type, query, redact, ...access } = await acceptQuery(node, caller, request)
+  const { type, query, redact, tenantRoles: _, ...access } = await acceptQuery(node, caller, request)
   return encodeReply(redact(await queryAsClient(node, type, query, access)), readCodec(request['codec']))
 }
 
@@ -30,9 +31,10 @@ export async function queryAsClient(
   query: Query,
   access: QueryAccess,
 ): Promise<QueryResult> {
-  if (query?.keys === undefined || seesAllRows(access)) return await queries.query(type, query, access)
-  const { allowIncomplete, timeoutMs, staleMs } = planQuery(type, query)
-  const probe = { limit: 0, allowIncomplete, timeoutMs, staleMs }
+  if (query?.keys === undefined || (seesAllRows(access) && query.tenant === undefined))
+    return await queries.query(type, query, access)
+  const { allowIncomplete, timeoutMs, staleMs, tenant } = planQuery(type, query)
+  const probe = { limit: 0, allowIncomplete, timeoutMs, staleMs, tenant }
   const { isComplete } = await queries.query(type, probe, { skipped: access.skipped })
   const result = await queries.query(type, query, access)
   return { ...result, isComplete: isComplete && result.isComplete }
@@ -41,20 +43,31 @@ export async function queryAsClient(
 /** @throws {Fault} `request-invalid` `auth-required` `access-denied` */
 export async function acceptQuery(
   node: Node,
-  caller: Caller,
+  asker: Caller,
   request: JsonObject,
-): Promise<{ type: string; query: Query; redact: (result: QueryResult) => QueryResult } & QueryAccess> {
+): Promise<
+  {
+    type: string
+    query: Query
+    tenantRoles: readonly string[]
+    redact: (result: QueryResult) => QueryResult
+  } & QueryAccess
+> {
   const { type, query: given = {}, codec: named, ...others } = request
   const [other] = Object.keys(others)
   if (other !== undefined) throw requestInvalid(`there is no field "${other.slice(0, 60)}"`)
   if (typeof type !== 'string') throw requestInvalid('"type" must name an entity type')
   const codec = readCodec(named)
-  const access = await decideQuery(node, caller, type)
-  const query = decodePayload(given, codec) as Query | null
+  const entry =
+    node.apps.tenants && (await enterForQuery(node, asker, { type, tenant: (given as Query | null)?.tenant }))
+  const caller = entry?.caller ?? asker
+  const access = await decideQuery(node, caller, type, entry)
+  const decoded = decodePayload(given, codec) as Query | null
+  const query = entry === undefined ? decoded : { ...decoded, tenant: entry.tenant }
   if ((query?.timeoutMs ?? 0) > clientQueryMsMax)
     throw requestInvalid(`"timeoutMs" must be at most ${clientQueryMsMax}`)
   const { definition } = node.entityManager.register.get(type) ?? {}
-  const accepted = { type, query: query as Query, ...access }
+  const accepted = { type, query: query as Query, tenantRoles: tenantRolesOf(caller), ...access }
   if (
     definition === undefined ||
     bodyOfWorkflow(definition) === undefined ||

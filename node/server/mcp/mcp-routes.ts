@@ -112,9 +112,12 @@ async function run(exchange: Exchange, method: string, params: Fields): Promise<
     case 'ping':
       return { result: {} }
     case 'tools/list': {
-      const allowed = (app.commands ?? []).filter(
-        (one) => isTool(one) && context.node.apps.roles.has(caller, one.role),
-      )
+      const { access, commands, roles } = context.node.apps
+      // A tenant's role is checked when a call names the tenant.
+      const mayHave = (role: string): boolean =>
+        access.tenantRoleNames.has(role) ? caller.kind !== 'anonymous' : roles.has(caller, role)
+      const own = new Set(app.commands?.map(({ name }) => name))
+      const allowed = commands.filter((one) => own.has(one.name) && isTool(one) && mayHave(one.role))
       return { result: { tools: allowed.map(toolOf) } }
     }
     case 'tools/call':

@@ -1,10 +1,23 @@
 // Calls a definition's `index`.
 import { copyData } from '../../base/copy-data.ts'
+import { tenantOfPath } from '../../contracts/tenant-key.ts'
 import type { ActorDefinition } from '../../definitions/definition.ts'
 import type { IndexFields } from '../../contracts/query.ts'
 
 /** Holds the text of `search` on its way to the index, which stores only its words. */
 export const searchField = '$search'
+
+/** Holds the tenant of an entity. A query returns it only to Troupe's own caches. */
+export const tenantField = '$tenant'
+
+/** Adds what only the path says. The main thread does so, because a worker may have a definition without its app. */
+export function withTenantField(
+  { belongsToTenants }: Pick<ActorDefinition, 'belongsToTenants'>,
+  path: string,
+  fields: IndexFields | null,
+): IndexFields | null {
+  return belongsToTenants && fields !== null ? { ...fields, [tenantField]: tenantOfPath(path) } : fields
+}
 
 /** Returns a copy that later changes of the state do not affect. @throws what `index` throws */
 export function indexFieldsOf({ spec }: ActorDefinition, state: unknown): IndexFields | null {

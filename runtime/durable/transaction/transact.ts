@@ -19,13 +19,17 @@ import { observation } from '../../cell/observer.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
 import { participantsMax, stepName, transactionInvalid } from '../../protocol/transaction-messages.ts'
 import { payloadDigest } from '../keys/digest.ts'
+import { withScope } from '../../cell/tenants/scope.ts'
 import type { Host } from '../../cell/cell.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
 import type { Body } from './coordinator.ts'
 import type { Transact, TransactOptions } from '../../definitions/actor.ts'
 
 export function transactOn(host: Host): Transact {
-  return (entities, body, options = {}) => transact(host, entities, body as Body, options) as never
+  return (entities, body, options = {}) => {
+    const result = transact(host, entities, body as Body, options)
+    return (host.tenancy?.noticingCreation(result) ?? result) as never
+  }
 }
 
 async function transact(
@@ -42,6 +46,7 @@ async function transact(
     )
   const metadata = mergeMetadata(inheritedMetadata(cause), options.metadata)
   const refs = checked(entities, body, options)
+  for (const { path } of refs) host.tenancy?.check('run a transaction on', path)
   const { retry, idempotencyKey } = options
   const paths = refs.map(({ path }) => path).toSorted()
   const decider = paths[0] ?? ''
@@ -69,7 +74,7 @@ async function transact(
   const input = options.input === undefined ? undefined : payloadDigest(options.input)
   const releaseKey = claimCommandKey(idempotencyKey, refs)
   const observed = observation.observer?.transaction(body) ?? body
-  const asCaller = captureAppStores()
+  const asCaller = withScope(host.tenancy?.scope, captureAppStores)
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()

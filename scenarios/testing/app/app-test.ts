@@ -10,10 +10,10 @@ import type { Node } from '../../../node/node.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 
 export interface AppSimulation<A extends App = App> {
-  /** The client of a logged-in user, or without one an anonymous client. New roles or attributes replace the user's old ones. */
+  /** The client of a logged-in user, or without one an anonymous client. New roles or attributes replace the user's old ones. With `tenant`, it is a token of that tenant. */
   as(
     this: void,
-    user?: string | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes'>>),
+    user?: string | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes' | 'tenant'>>),
   ): TypedClient<A> & SocketOpener
   /** Sends an HTTP request to a path of the app, anonymously or `as` a user. Rejects like `fetch` if the node fails. */
   request(

@@ -73,7 +73,12 @@ export class TestUsers implements Disposable {
     if (user === undefined) return undefined
     const fields = typeof user === 'string' ? { id: user } : user
     const token = encodeURIComponent(fields.id)
-    this.#callers.set(token, { kind: 'user', roles: [], ...this.#callers.get(token), ...fields })
+    this.#callers.set(token, {
+      kind: 'tenant' in fields ? 'token' : 'user',
+      roles: [],
+      ...this.#callers.get(token),
+      ...fields,
+    })
     return token
   }
 }

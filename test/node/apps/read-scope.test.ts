@@ -8,7 +8,7 @@ const patient = defineEntity('patient', {
   state: () => ({ clinic: '' }),
   index: (state) => state,
   columns: {},
-  on: { ping() {} },
+  on: { ping: ({ state }) => void (state.clinic = 'a') },
 })
 
 const uses = {
@@ -62,6 +62,24 @@ test.each([
     )
     expect([name, code]).toEqual([name, isRefused && name.endsWith('forgetful') ? 'read-unscoped' : 'ok'])
   }
+})
+
+test('a wrapper that spreads the context does not count as looking at the caller', async () => {
+  const wrapped = (name, run) =>
+    defineRead({ name, role: 'user', run: (input, context) => run(input, { ...context }) })
+  const commands = [
+    wrapped('forgetful', async (_, { query }) => (await query(patient)).rows),
+    wrapped('careful', async (_, { query, caller }) =>
+      (await query(patient)).rows.filter(({ key }) => key === caller.id),
+    ),
+  ]
+  await using node = await startTestNode({
+    apps: [defineApp({ name: 'clinic', entities: [patient], commands, access: { patient: byQuery } } as any)],
+  })
+  expect(await node.apps.call('careful')).toEqual([])
+  await node.entity(patient, 'a').ask('ping')
+  expect(await node.apps.call('careful')).toEqual([])
+  await expect(node.apps.call('forgetful')).rejects.toMatchObject({ code: 'read-unscoped' })
 })
 
 test("a read's result goes through its schema", async () => {

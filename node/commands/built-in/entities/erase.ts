@@ -35,7 +35,7 @@ import type { MainContext } from '../../framework/context.ts'
 
 const pollMs = 100
 /** Erasures that run together share one pass over a journal. */
-const erasedAtOnce = 200
+export const erasedAtOnce = 200
 const ownersTried = 32
 
 export interface EraseInput {

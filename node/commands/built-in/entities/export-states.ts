@@ -10,6 +10,8 @@ import type { ActorDefinition } from '../../../../runtime/definitions/definition
 import type { Command } from '../../framework/define.ts'
 import type { EntityChange } from '../../../features/changes/entity-changes.ts'
 import type { DurableTimer } from '../../../../runtime/durable/delivery-state.ts'
+import type { CommandNode } from '../../framework/context.ts'
+import type { WalkedEntity } from '../../../features/changes/change-calls.ts'
 
 export const exportStates: Command<
   { readonly type: string; readonly after: string | undefined; readonly since: string | undefined },
@@ -50,17 +52,21 @@ export const exportStates: Command<
     }
     for await (const { entities } of node.queries.walk(request)) {
       signal.throwIfAborted()
-      for (const { key, version, state, timers = [], erasedAtMs, fault } of entities) {
-        if (fault !== undefined) throw Fault.from(fault)
-        yield {
-          ...lineOf(node.entityManager.register.get(type)?.definition, { key, version, state }),
-          ...(timers.length > 0 && { timers: timers.map(timerJson) }),
-          ...(erasedAtMs !== undefined && { erasedAtMs }),
-        }
-      }
+      for (const entity of entities) yield exportedLine(node, type, entity)
     }
   },
 })
+
+/** @throws {Fault} the entity's, if it could not be read */
+export function exportedLine({ entityManager }: CommandNode, type: string, entity: WalkedEntity): StateLine {
+  const { key, version, state, timers = [], erasedAtMs, fault } = entity
+  if (fault !== undefined) throw Fault.from(fault)
+  return {
+    ...lineOf(entityManager.register.get(type)?.definition, { key, version, state }),
+    ...(timers.length > 0 && { timers: timers.map(timerJson) }),
+    ...(erasedAtMs !== undefined && { erasedAtMs }),
+  }
+}
 
 interface StateLine {
   readonly key: string

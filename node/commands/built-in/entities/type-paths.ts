@@ -18,19 +18,19 @@ interface PathPage {
 export const nodeTypePaths: NodeQuery<PathPage> = {
   name: 'node-type-paths',
   async run({ runtime }, input) {
-    const [type, after] = Array.isArray(input) ? input.map(String) : []
+    const [type, after, keys = ''] = Array.isArray(input) ? input.map(String) : []
     const { durability } = runtime.host
     if (durability === undefined) return { paths: [], next: null }
-    const { heads, next } = await headPage(durability.journal, `${type}/`, after)
+    const { heads, next } = await headPage(durability.journal, `${type}/${keys}`, after)
     // An entity that has been forgotten can still have descendants or archived keys.
     const paths = heads.map(({ id }) => actorOfStream(id).split('/', 2).join('/'))
     return { paths: paths.filter((path) => entityKeyOf(path) !== undefined), next }
   },
 }
 
-/** @throws {Fault} `argument-invalid` `records-unavailable` */
-export async function pathsOfType(node: CommandNode, type: string): Promise<string[]> {
-  if (type.includes('/') || familyNames().includes(type))
+/** @param keys what their encoded keys begin with @throws {Fault} `argument-invalid` `records-unavailable` */
+export async function pathsOfType(node: CommandNode, type: string, keys: string = ''): Promise<string[]> {
+  if (type.includes('/') || (keys === '' && familyNames().includes(type)))
     throw new Fault('argument-invalid', `Cannot erase all of "${type}": it is not a type of your app`, {
       hint: 'Give the name of an entity type or a workflow, without a key.',
     })
@@ -41,9 +41,9 @@ export async function pathsOfType(node: CommandNode, type: string): Promise<stri
     : reportingMembers(cluster).flatMap((number) => cluster.facts.member(number)?.name ?? [])
   const found = new Set<string>()
   for (const name of names)
-    for (let after: string | null = `${type}/`; after !== null;) {
+    for (let after: string | null = `${type}/${keys}`; after !== null;) {
       const page: PathPage | undefined = (
-        await queryNodes(node, nodeTypePaths, [type, after], cluster && name, pageTimeoutMs)
+        await queryNodes(node, nodeTypePaths, [type, after, keys], cluster && name, pageTimeoutMs)
       )[0]?.data
       if (page === undefined)
         throw new Fault(

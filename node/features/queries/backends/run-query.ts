@@ -21,6 +21,7 @@ import { decodeFields } from '../indexes/row-data.ts'
 import { checkFields, checkTypes } from '../indexes/match-checks.ts'
 import { seesAllRows } from '../plan/query-access.ts'
 import { invariant } from '../../../../runtime/base/invariant.ts'
+import { tenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { IndexFields, Query, QueryResult } from '../../../../runtime/contracts/query.ts'
@@ -74,7 +75,8 @@ export async function runQuery(
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
   const mayBeIncomplete = plan.allowIncomplete || (skipped !== undefined && isCurrent && !isUnusable(parts))
-  if (!isComplete && (!mayBeIncomplete || isAggregate(plan))) throw incomplete(type, parts)
+  if (!isComplete && (!mayBeIncomplete || isAggregate(plan)))
+    throw plan.tenant === undefined ? incomplete(type, parts) : incompleteInTenant(type, isCurrent)
   if (!isComplete) skipped?.(parts.flatMap(({ backlog }) => backlog?.failedPaths ?? []))
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)
@@ -98,12 +100,13 @@ export async function runQuery(
   if (hasMore && query.limit === undefined && !isAggregate(plan))
     throw queryTooLarge(type, `it matches more than ${queryRowsMax} entities`)
   const { offset = 0, limit = 0 } = query
+  const left = paths === undefined ? [...hidden, tenantField] : hidden
   const end = hasMore ? offset + limit : plan.limit
   const last = hasMore ? found[end - 1 - skippedRows] : undefined
   return {
     rows: found.slice(offset - skippedRows, end - skippedRows).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
-      fields: without(hidden, decodeFields(source.codec, data.slice())),
+      fields: without(left, decodeFields(source.codec, data.slice())),
     })),
     next: last === undefined ? null : cursorAfter(last, plan),
     ...(plan.count && { total }),
@@ -114,12 +117,14 @@ export async function runQuery(
     ),
     isComplete,
     // The backlog counts the entities of the whole type.
-    ...(!isComplete && seesAllRows({ scope, mayShow }) && { waiting: waitingIn(parts) }),
+    ...(!isComplete &&
+      seesAllRows({ scope, mayShow }) &&
+      plan.tenant === undefined && { waiting: waitingIn(parts) }),
   }
 }
 
 function without(hidden: readonly string[], fields: IndexFields): IndexFields {
-  for (const field of hidden) Reflect.deleteProperty(fields, field)
+  for (const field of hidden) if (field in fields) Reflect.deleteProperty(fields, field)
   return fields
 }
 
@@ -215,6 +220,14 @@ function incomplete(type: string, parts: readonly Matches[]): Fault {
   return new Fault('index-incomplete', `Cannot query "${type}": ${problem ?? progress}`, {
     hint: `${problem === undefined ? 'Retry later or raise timeoutMs' : remedy}, or pass allowIncomplete.`,
     details: { waiting },
+  })
+}
+
+/** The backlog is that of the whole type, so its count and its first problem may be another tenant's. */
+function incompleteInTenant(type: string, isCurrent: boolean): Fault {
+  const problem = isCurrent ? 'an entity cannot be indexed' : 'its index is catching up'
+  return new Fault('index-incomplete', `Cannot query "${type}": ${problem}`, {
+    hint: `${isCurrent ? "Fix the entity that the node's log names" : 'Retry later or raise timeoutMs'}, or pass allowIncomplete.`,
   })
 }
 

@@ -8,6 +8,7 @@ import { indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts
 import { isPlainObject } from '../../../../runtime/base/predicates.ts'
 import { meetsConditions } from '../plan/plan-matcher.ts'
 import { keyOf, storedState } from './stored-states.ts'
+import { tenantOfPath } from '../../../../runtime/contracts/tenant-key.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { QueryPlan } from '../plan/query-plan.ts'
@@ -43,6 +44,7 @@ export class FailedEntities {
     if (this.#known.size > 2 * examinedMost) this.#known = new Map()
     for (const row of rows) {
       if (plan.paths?.includes(row.id) === false) continue
+      if (plan.tenant !== undefined && plan.tenant !== tenantOfPath(row.id)) continue
       const fields = await this.#copiedFields(definition, row)
       const conditions = plan.conditions.filter(({ field }) => Object.hasOwn(fields, field))
       if (meetsConditions({ ...plan, conditions }, fields)) return true

@@ -1,6 +1,11 @@
 // Decides which releases can share the table of an index.
 import { digestOf } from '../../../../runtime/durable/keys/digest.ts'
-import { comparedFields, indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
+import {
+  comparedFields,
+  indexFieldsOf,
+  tenantField,
+  withTenantField,
+} from '../../../../runtime/durable/state/index-fields.ts'
 import { withoutFormatting } from '../../changes/code-text.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 
@@ -10,7 +15,8 @@ const format = 3
 /** The fields that are known before any entity exists, because the initial state has them. */
 export function initialFields(definition: ActorDefinition): string[] {
   try {
-    return comparedFields(definition, indexFieldsOf(definition, definition.spec.state?.('key')))
+    const fields = indexFieldsOf(definition, definition.spec.state?.('key'))
+    return comparedFields(definition, withTenantField(definition, `${definition.name}/key`, fields))
   } catch {
     return []
   }
@@ -29,6 +35,7 @@ export function indexSignature(definition: ActorDefinition): string {
       spec.orders,
       spec.search !== undefined,
       source,
+      ...(definition.belongsToTenants ? [tenantField] : []),
     ]),
   )
 }

@@ -4,6 +4,7 @@ import { shardCount, shardOf } from '../../../../runtime/cluster/placement/shard
 import { itemsOf, wordsPlace } from '../plan/index-items.ts'
 import { columnOf, indexFieldsMax } from '../plan/query-sql.ts'
 import { allShards } from '../../changes/shard-owners.ts'
+import { tenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import type { TableLayout } from '../plan/index-items.ts'
 import type { Change, IndexDatabase, SqlIndex, Upsert } from './index-database.ts'
 import type { IndexFields } from '../../../../runtime/contracts/query.ts'
@@ -124,6 +125,11 @@ export class IndexTable implements TableLayout {
       { name: `${this.name}_dirty`, definition: '(shard, dirty) where dirty <> 0' },
       on('live', []),
       ...this.fields.values().map((place) => on(`f${place}`, [`f${place}`])),
+      ...[...this.fields].flatMap(([field, place]) =>
+        field === tenantField || !this.fields.has(tenantField)
+          ? []
+          : on(`t${place}`, [columnOf(this, tenantField), `f${place}`]),
+      ),
       ...this.orders.flatMap((order, index) =>
         order.every((field) => this.fields.has(field))
           ? on(

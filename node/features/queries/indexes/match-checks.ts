@@ -1,5 +1,5 @@
 // Checks that a query fits the fields and the types that the indexes have seen.
-import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
+import { searchField, tenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import { queryInvalid, usedFields } from '../plan/query-plan.ts'
 import { typeOfKey } from '../plan/sort-key.ts'
 import type { QueryPlan } from '../plan/query-plan.ts'
@@ -29,6 +29,7 @@ export function untypedFields({ conditions }: QueryPlan, parts: readonly Matches
 export function checkFields(type: string, plan: QueryPlan, parts: readonly Matches[]): void {
   const unknown = usedFields(plan).find((field) => !parts.some(({ fields }) => fields.includes(field)))
   const known = new Set(unknown === undefined ? [] : parts.flatMap(({ fields }) => fields))
+  known.delete(tenantField)
   if (known.size > 0)
     throw queryInvalid(`the index of "${type}" has no field "${unknown}"; it has ${[...known].join(', ')}`)
 }

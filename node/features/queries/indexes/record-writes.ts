@@ -1,5 +1,5 @@
 // Derives index fields from the records that a check finds, so that other nodes need not wait for the index's rows.
-import { indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
+import { indexFieldsOf, withTenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import { commitOf, Replay } from '../../../../runtime/durable/state/replay.ts'
 import { decodeKey } from '../../../../runtime/contracts/entity-key.ts'
 import { changesPerCheck, typeOf } from './entity-write.ts'
@@ -66,7 +66,9 @@ export function fieldsOf(
     if (needsEarlierRecords && (commit.state === undefined || commit.events !== undefined)) return undefined
     const replay = new Replay({ definition, id, fresh: () => definition.spec.state?.(key) }, 'snapshot')
     replay.take({ kind, seq }, commit, true)
-    return replay.check().hasData ? indexFieldsOf(definition, replay.state) : null
+    return replay.check().hasData
+      ? withTenantField(definition, id, indexFieldsOf(definition, replay.state))
+      : null
   } catch {
     // The index meets the same error in its replay, and reports it.
     return undefined

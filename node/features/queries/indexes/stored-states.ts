@@ -1,6 +1,6 @@
 // Reads the committed states of entities for an index, without activating them.
 import { journalSource, rebuildState } from '../../../../runtime/durable/state/replay.ts'
-import { indexFieldsOf } from '../../../../runtime/durable/state/index-fields.ts'
+import { indexFieldsOf, withTenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import { decodeKey } from '../../../../runtime/contracts/entity-key.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
@@ -60,7 +60,8 @@ export async function computeFields(
         )
         const isConverted = conversion !== 'none' && definition.spec.indexVersion !== undefined
         const mayVary = findsVariable && hasData && (isConverted || readsClock(definition, state))
-        return { id, seq, fields: hasData ? indexFieldsOf(definition, state) : null, mayVary }
+        const fields = hasData ? withTenantField(definition, id, indexFieldsOf(definition, state)) : null
+        return { id, seq, fields, mayVary }
       } catch (error) {
         if (Fault.is(error) && hasTrait(error, 'storage')) throw error
         return { id, error }

@@ -8,7 +8,7 @@ export interface QueryAccess {
   readonly mayShow?: ((path: string) => Promise<boolean>) | undefined
   /** Fields that the query may not use, and that its rows lack. */
   readonly hidden?: readonly string[] | undefined
-  /** Leaves out all other entities. */
+  /** Leaves out all other entities. It is for Troupe's caches, whose rows keep the field of their tenant. */
   readonly paths?: readonly string[]
   /**
    * Gets the matching entities that the result depends on, unless it counts more than it has read. With `end`, no other

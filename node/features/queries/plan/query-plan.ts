@@ -3,9 +3,10 @@ import { fromHex, toHex } from '../../../../runtime/base/bytes/text-encodings.ts
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { isComparable, keyAfterPrefix, orderedCharactersMax, sortKey } from './sort-key.ts'
-import { searchField } from '../../../../runtime/durable/state/index-fields.ts'
+import { searchField, tenantField } from '../../../../runtime/durable/state/index-fields.ts'
 import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { wordsOf } from './words.ts'
+import { isTenantId } from '../../../../runtime/contracts/tenant-key.ts'
 import type { Query } from '../../../../runtime/contracts/query.ts'
 
 /** Rows in one page of a query. */
@@ -36,6 +37,8 @@ export interface Place {
 
 export interface QueryPlan {
   readonly conditions: readonly Condition[]
+  /** It is also the first of the conditions. */
+  readonly tenant?: string
   /** Limits it to these entities. */
   readonly paths?: readonly string[]
   readonly orderBy: string | null
@@ -68,6 +71,7 @@ export interface ShardQuery {
 }
 
 const options = [
+  'tenant',
   'where',
   'keys',
   'words',
@@ -101,8 +105,12 @@ export function planQuery(type: string, query: Query, scope: unknown = {}): Quer
   const order = { orderBy, descending: flagOf('descending', query.descending) }
   const limit = countOf('limit', query.limit ?? queryRowsMax, queryRowsMax)
   const hasRows = groupBy === undefined && (sum === undefined || query.limit !== undefined)
+  const { tenant } = query
+  if (tenant !== undefined && !isTenantId(tenant)) throw queryInvalid('tenant must be the id of a tenant')
   const compared = [...entriesOf(where, 'where'), ...entriesOf(scope, 'where')]
+  if (tenant !== undefined) compared.unshift([tenantField, tenant])
   return {
+    ...(tenant !== undefined && { tenant }),
     conditions: [
       ...compared.flatMap(([field, value]) => conditionsOf(field, value)),
       ...wordConditions(query.words),

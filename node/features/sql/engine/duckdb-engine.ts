@@ -11,6 +11,7 @@ import { runStatement } from './run-statement.ts'
 import { checkStatement } from './statement-check.ts'
 import { StatementTurns } from './statement-turns.ts'
 import { TypeCheck } from './type-check.ts'
+import { enterScope } from './tenant-views.ts'
 import type { DuckDBConnection } from '@duckdb/node-api'
 import type { EngineCalls, EngineRequest, EngineResponse, Parsed, RunRequest, SqlResult } from './protocol.ts'
 
@@ -96,6 +97,7 @@ export class DuckDbEngine {
   async #begin(request: RunRequest): Promise<{ readonly answer: Promise<SqlResult> }> {
     const { number, asker, limits } = request
     const connection = await this.#instance.connect()
+    await enterScope(connection, request.scope)
     // In the immediate mode, this takes the snapshot.
     await connection.run('BEGIN TRANSACTION READ ONLY')
     const stop = new AbortController()

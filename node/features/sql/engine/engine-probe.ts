@@ -2,6 +2,7 @@
 import { sqlMemoryMiB, sqlReadMsMax } from '../sql-limits.ts'
 import { EngineClient } from './engine-client.ts'
 import { startEngineProcess } from './engine-process.ts'
+import { noTenant } from '../../../../runtime/cell/tenants/scope.ts'
 
 /** @returns the version of DuckDB @throws {Fault} `library-missing` `query-too-large` `option-invalid` */
 export async function probeSqlEngine(): Promise<string> {
@@ -11,7 +12,16 @@ export async function probeSqlEngine(): Promise<string> {
   try {
     await engine.call('parse', text)
     const asker = { kind: 'operator' } as const
-    const request = { number: 1, text, values: [], tables: [], limits: undefined, rowsMax: 1, asker }
+    const request = {
+      number: 1,
+      text,
+      values: [],
+      tables: [],
+      limits: undefined,
+      rowsMax: 1,
+      asker,
+      scope: noTenant,
+    }
     return String((await engine.call('run', request)).rows[0]?.['version'])
   } finally {
     engine.close()

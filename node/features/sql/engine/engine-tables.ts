@@ -1,6 +1,8 @@
 // The tables of the engine. DuckDB keeps deleted rows, so a table is written again once they take too much memory.
 import { cellBytes } from './protocol.ts'
 import { appendCell, quoted, sqlTypeOf } from './values.ts'
+import { scopedView, storedName, tenantsSchema } from './tenant-views.ts'
+import { tenantOfKey } from '../../../../runtime/contracts/tenant-key.ts'
 import type { DuckDBConnection } from '@duckdb/node-api'
 import type { ColumnAdvice, EngineCalls, TableColumns } from './protocol.ts'
 
@@ -36,7 +38,10 @@ export class EngineTables {
   async define(tables: readonly TableColumns[]): Promise<void> {
     for (const table of tables) {
       const columns = table.columns.map(([name, kind]) => `${quoted(name)} ${sqlTypeOf(kind)}`)
-      await this.#writer.run(`CREATE OR REPLACE TABLE ${quoted(table.name)} (${columns.join()})`)
+      if (table.belongsToTenants) columns.push('_tenant VARCHAR')
+      if (table.belongsToTenants) await this.#writer.run(`CREATE SCHEMA IF NOT EXISTS ${tenantsSchema}`)
+      await this.#writer.run(`CREATE OR REPLACE TABLE ${storedName(table)} (${columns.join()})`)
+      if (table.belongsToTenants) await this.#writer.run(scopedView(table))
       const sizes = { largeRows: new Map(), small: { rows: 0, bytes: 0 }, liveBytes: 0, deadBytes: 0 }
       this.#tables.set(table.name.toLowerCase(), { ...table, ...sizes })
     }
@@ -57,7 +62,8 @@ export class EngineTables {
 
   async rewrite(names: readonly string[]): Promise<void> {
     for (const name of names) {
-      await this.#writer.run(`CREATE OR REPLACE TABLE ${quoted(name)} AS FROM ${quoted(name)}`)
+      const stored = storedName(this.#named(name))
+      await this.#writer.run(`CREATE OR REPLACE TABLE ${stored} AS FROM ${stored}`)
       this.#named(name).deadBytes = 0
     }
   }
@@ -71,7 +77,7 @@ export class EngineTables {
       keys.length === 1
         ? ['= $1', keys[0] as string]
         : ['IN (SELECT unnest($1::JSON::VARCHAR[]))', JSON.stringify(keys.map((key) => key.toWellFormed()))]
-    const deleted = await this.#writer.run(`DELETE FROM ${quoted(table.name)} WHERE _key ${condition}`, [
+    const deleted = await this.#writer.run(`DELETE FROM ${storedName(table)} WHERE _key ${condition}`, [
       value,
     ])
     const { largeRows, small } = table
@@ -89,7 +95,10 @@ export class EngineTables {
   }
 
   async #append(table: Table, cells: Part['cells']): Promise<void> {
-    const appender = await this.#writer.createAppender(table.name)
+    const appender = await this.#writer.createAppender(
+      table.name,
+      table.belongsToTenants ? tenantsSchema : null,
+    )
     for (let at = 0; at < cells.length; appender.endRow()) {
       const key = cells[at] as string
       let bytes = 0
@@ -98,6 +107,7 @@ export class EngineTables {
         bytes += cellBytes(cell)
         appendCell(appender, column[1], cell)
       }
+      if (table.belongsToTenants) appendCell(appender, 'string', tenantOfKey(key))
       const sizes = bytes <= smallRowBytes ? table.small : (table.largeRows.get(key) ?? { rows: 0, bytes: 0 })
       if (sizes !== table.small) table.largeRows.set(key, sizes)
       sizes.rows++

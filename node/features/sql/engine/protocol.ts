@@ -1,5 +1,6 @@
 // What a node asks of its SQL engine. The engine takes requests in order, and a statement sees those before it.
 import type { Column } from '../../../../runtime/definitions/sql-tables.ts'
+import type { Scope } from '../../../../runtime/cell/tenants/scope.ts'
 
 /** A date is its milliseconds, and JSON its text. A list has its items, and an object its fields in their order. */
 export type Cell = string | number | boolean | bigint | null | readonly Cell[]
@@ -16,6 +17,8 @@ export interface TableColumns {
   readonly name: string
   readonly columns: readonly Column[]
   readonly advice: readonly ColumnAdvice[]
+  /** The engine adds the column `_tenant`, and shows a statement only the rows of its tenant. */
+  readonly belongsToTenants: boolean
 }
 
 export interface RunRequest {
@@ -29,6 +32,8 @@ export interface RunRequest {
   readonly limits: { readonly waitMs: number; readonly runMs: number } | undefined
   readonly rowsMax: number
   readonly asker: Asker
+  /** Whose rows it sees in the tables that belong to tenants. */
+  readonly scope: Scope
 }
 
 /** Callers take turns. Operators have a lane of their own. */

@@ -5,6 +5,7 @@
 import { localRef } from '../../../../runtime/messaging/ref.ts'
 import { hasEnded, isActive, parentsBesides } from '../history/history.ts'
 import { workflowValueBytesMax } from '../history/run-log.ts'
+import { inAllTenants } from '../../../../runtime/cell/tenants/scope.ts'
 import type { Durable } from '../../../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
 import type { History, WaitingParent, WorkflowSelf } from '../history/history.ts'
@@ -49,7 +50,9 @@ export function sendReports(self: WorkflowSelf, log: RunLog): void {
       : windowFor(log.sizeOf([result, fault])) - unackedCount(self)
   if (count <= 0) return
   for (const parent of parents.slice(0, count))
-    self.lookup(parent.path).tell('childEnded', { ...parent, result, fault }, { reliable: true })
+    asReply(self, () =>
+      self.lookup(parent.path).tell('childEnded', { ...parent, result, fault }, { reliable: true }),
+    )
   log.record('parentsChanged', parents.slice(count))
 }
 
@@ -67,7 +70,7 @@ export async function deliverReports(self: WorkflowSelf, log: RunLog): Promise<v
   ]
   const count = windowFor(log.sizeOf([result, fault]))
   const deliver = (report: ChildReport): Promise<unknown> =>
-    self.lookup(report.path).ask('childEnded', report, { timeoutMs: deliveryMs })
+    asReply(self, () => self.lookup(report.path).ask('childEnded', report, { timeoutMs: deliveryMs }))
   for (let at = 0; at < reports.length; at += count) {
     const outcomes = await Promise.allSettled(reports.slice(at, at + count).map(deliver))
     if (outcomes.some(({ status }) => status === 'rejected')) return
@@ -75,6 +78,11 @@ export async function deliverReports(self: WorkflowSelf, log: RunLog): Promise<v
   for (const { to } of unacked) durableOf(self)?.outbox.discard(to)
   log.record('parentsChanged', [])
   await log.commit()
+}
+
+/** A report answers the parent's own request, so a shared run may send it to a run of a tenant. */
+function asReply<T>({ ref }: WorkflowSelf, send: () => T): T {
+  return inAllTenants(localRef(ref).host, send)
 }
 
 function windowFor(reportBytes: number): number {

@@ -69,6 +69,7 @@ export class Execution {
     })
     const flow: Flow = {
       id: history.id,
+      tenant: parent.tenant ?? '',
       caller: history.metadata?.['caller'],
       step: (name, run, options = {}) =>
         this.#request({

@@ -102,8 +102,9 @@ function bugBehind(
   if (hasDeclaredRefusal === true) return undefined
   const subject = `the ${request.kind} "${request.name}"`
   if (fault.code === 'step-failed' && isBug(fault.cause)) return workflowBroken(path, subject, fault.cause)
-  // A child that has failed has ended, so no fix would change its result.
-  return request.isChild !== true && reportsBug(fault) ? receiverBroken(path, subject, fault) : undefined
+  // A child that has failed has ended, so no fix would change its result. One in another tenant has never started.
+  const isFixable = request.isChild !== true || fault.code === 'tenant-denied'
+  return isFixable && reportsBug(fault) ? receiverBroken(path, subject, fault) : undefined
 }
 
 /** A retry would repeat the effect and fail in the same way, and a failure would leave the effect uncompensated. */

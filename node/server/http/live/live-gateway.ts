@@ -20,6 +20,7 @@ import { SeatGuard } from './seat-guard.ts'
 import { unlessAborted } from '../../../../runtime/time/timeout.ts'
 import { SelfChecks } from '../../../apps/self-checks.ts'
 import { hasOwnLogin } from '../../../apps/room-doors.ts'
+import { tenantRolesOf } from '../../../commands/framework/access.ts'
 import type { CheckOccasion } from '../../../apps/self-checks.ts'
 import type { Rule } from '../../../apps/access-rules.ts'
 import type { Presence } from '../../../features/live-views/live-server.ts'
@@ -83,18 +84,18 @@ export class LiveGateway {
     if (type === 'watch-query') return await this.#watchQuery(input, channel)
     if (type === 'watch-read') return await this.#watchRead(input, channel)
     if (type === 'events') return await this.#events(input, channel)
-    const { entity } = await this.#accept(type, input, channel)
-    if (type === 'watch') return await this.#watch(channel, await this.#viewsOf(entity))
+    const { entity, entered } = await this.#accept(type, input, channel)
+    if (type === 'watch') return await this.#watch(channel, await this.#viewsOf(entity), entered)
     await this.#presence(entity, input, channel)
   }
 
   /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
   async readView(caller: Caller, input: JsonObject): Promise<unknown> {
     this.#requireTrust()
-    const { entity, subject } = await this.#accept('watch', input, { caller, follow() {} })
+    const { entity, subject, entered } = await this.#accept('watch', input, { caller, follow() {} })
     const first = Promise.withResolvers<string>()
     const watch = (await this.#viewsOf(entity))({
-      viewer: this.#viewerOf(caller),
+      viewer: viewerOf(this.#node, caller, entered),
       send(members) {
         first.resolve(members)
         return true
@@ -120,17 +121,12 @@ export class LiveGateway {
       })
   }
 
-  #viewerOf(caller: Caller): Watcher['viewer'] {
-    const roles = Object.freeze([...this.#node.apps.access.rolesOf(caller)])
-    return Object.freeze({ id: caller.id, kind: caller.kind, roles })
-  }
-
   /** `names` are the events that the caller may read. */
   async #accept(
     operation: 'watch' | 'events' | 'presence',
     input: JsonObject,
     channel: Pick<LiveChannel, 'caller' | 'follow'> & Partial<Pick<LiveChannel, 'seats'>>,
-  ): Promise<{ entity: LiveEntity; names: string[]; subject: Subject }> {
+  ): Promise<{ entity: LiveEntity; names: string[]; subject: Subject; entered: Caller | undefined }> {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
@@ -140,9 +136,23 @@ export class LiveGateway {
       throw notExposed(operation, path, isSecondDoor ? 'seats' : operation)
     const selfChecks = new SelfChecks(this.#node.runtime.host.random)
     const guard = new SeatGuard(this.#node, path, channel.seats)
+    let entered: Caller | undefined
+    const onEntry = (now: Caller): void => {
+      entered ??= now
+      // The view was computed for the earlier roles.
+      if (operation === 'watch' && tenantRolesOf(now).join() !== tenantRolesOf(entered).join())
+        throw accessChanged()
+    }
     const authorize = async (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> => {
       const onSelfReference = selfChecks.begin(occasion)
-      const rules = await decide(this.#node, { caller, operation, path, isSecondDoor, onSelfReference })
+      const rules = await decide(this.#node, {
+        caller,
+        operation,
+        path,
+        isSecondDoor,
+        onSelfReference,
+        onEntry,
+      })
       return operation === 'presence' ? rules : await guard.narrow(rules, caller)
     }
     const allowing = await authorize(channel.caller)
@@ -156,7 +166,8 @@ export class LiveGateway {
           }
     const entity = { definition, key, path }
     // The list of present clients is not the entity's data, and changes with every cursor.
-    const asksItself = selfChecks.isUsed && operation !== 'presence'
+    const hasTheRoles = this.#node.runtime.host.tenancy?.isTenantEntity(path) === true
+    const asksItself = (selfChecks.isUsed || hasTheRoles) && operation !== 'presence'
     const subject: Subject = {
       path,
       recheck,
@@ -164,7 +175,7 @@ export class LiveGateway {
       mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
     }
     channel.follow(subject)
-    return { entity, names, subject }
+    return { entity, names, subject, entered }
   }
 
   async #events(input: JsonObject, channel: LiveChannel): Promise<void> {
@@ -186,7 +197,7 @@ export class LiveGateway {
       caller: Caller,
     ): Promise<Awaited<ReturnType<typeof acceptQuery>> & { text: string }> => {
       const accepted = await acceptQuery(this.#node, caller, input)
-      const viewer = accepted.mayShow && JSON.stringify(caller)
+      const viewer = accepted.mayShow && JSON.stringify([caller, accepted.tenantRoles])
       return {
         ...accepted,
         text: JSON.stringify(toExactJson([accepted.query, accepted.scope, accepted.hidden, viewer])),
@@ -221,8 +232,8 @@ export class LiveGateway {
   async #watchRead(input: JsonObject, channel: LiveChannel): Promise<void> {
     const read = await acceptRead(this.#node, channel.caller, input)
     channel.recheck(async (caller) => {
-      await read.authorize(caller)
-      if (JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
+      const hasSameRoles = await read.authorize(caller)
+      if (!hasSameRoles || JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
     })
     await this.#watch(channel, (watcher) => read.watch(watcher))
   }
@@ -301,13 +312,13 @@ export class LiveGateway {
     }
   }
 
-  async #watch(channel: LiveChannel, start: (watcher: Watcher) => Watch): Promise<void> {
+  async #watch(channel: LiveChannel, start: (watcher: Watcher) => Watch, entered?: Caller): Promise<void> {
     const { id, caller, controller } = channel
     const { signal } = controller
     signal.throwIfAborted()
     const resume = (): void => (signal.aborted ? undefined : watch.resume())
     const watch = start({
-      viewer: this.#viewerOf(caller),
+      viewer: viewerOf(this.#node, caller, entered),
       isCompact: channel.isCompact,
       send: (members) => signal.aborted || channel.offer(members, resume),
       stalled: (fault) => {
@@ -326,6 +337,17 @@ export class LiveGateway {
   #leaveIfCutOff(channel: LiveChannel): void {
     if (this.#node.cluster?.mayAct === false) channel.redirect()
   }
+}
+
+/** @param entered the caller with its roles in the entity's tenant, if it has one */
+export function viewerOf({ apps }: Node, caller: Caller, entered: Caller | undefined): Watcher['viewer'] {
+  const roles = Object.freeze([...apps.access.rolesOf(entered ?? caller)])
+  return Object.freeze({
+    id: caller.id,
+    kind: caller.kind,
+    roles,
+    ...(entered && { tenantRoles: tenantRolesOf(entered) }),
+  })
 }
 
 /** An operator needs no rule, and gets all the events that are offered. */

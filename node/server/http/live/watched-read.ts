@@ -2,6 +2,7 @@
 //
 // Callers share a result only as long as the read has never looked at its caller. A shared run is given no caller at
 // all, so nothing of one user can reach another. If it asks for one, each of its watchers gets a run of its own.
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { hasTrait } from '../../../../runtime/faults/declaration.ts'
 import { asRefusal } from '../../../../runtime/handlers/look-alikes.ts'
@@ -11,6 +12,7 @@ import { asObject, checkDepth } from '../json.ts'
 import { readName } from '../client-message.ts'
 import { requestInvalid } from '../fault-status.ts'
 import { validateInput } from '../../../commands/framework/validate-input.ts'
+import { tenantRolesOf } from '../../../commands/framework/access.ts'
 import type { WatchedCall } from '../../../apps/app-read.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { Computed, Watch } from '../../../features/live-views/live-hub.ts'
@@ -18,7 +20,8 @@ import type { Watcher } from '../../../features/live-views/shared-value.ts'
 import type { Node } from '../../../node.ts'
 
 export interface AcceptedRead {
-  authorize(caller: Caller): Promise<void>
+  /** Resolves with whether the caller still has the same roles in the read's tenant. */
+  authorize(caller: Caller): Promise<boolean>
   watch(watcher: Watcher): Watch
 }
 
@@ -30,21 +33,23 @@ const isPersonal = new Fault('access-lost', 'Cannot share a read that depends on
 /** @throws {Fault} `command-unknown` `request-invalid` `auth-required` `access-denied` `argument-invalid` */
 export async function acceptRead(
   node: Node,
-  caller: Caller,
-  { name, input: given = {} }: Readonly<Record<string, unknown>>,
+  given: Caller,
+  { name, input: sent = {} }: Readonly<Record<string, unknown>>,
 ): Promise<AcceptedRead> {
   const { runner } = node.apps
   const hub = liveHubOf(node)
-  checkDepth(given)
-  const input = asObject(given)
+  checkDepth(sent)
+  const input = asObject(sent)
   const command = await runner.find(readName('name', name))
-  const authorize = (now: Caller): Promise<void> => runner.authorize(command, input, now)
-  await authorize(caller)
+  const { caller, scope } = await runner.authorize(command, input, given)
+  const tenantRoles = tenantRolesOf(caller)
+  const authorize = async (now: Caller): Promise<boolean> =>
+    isDeepStrictEqual(tenantRolesOf((await runner.authorize(command, input, now)).caller), tenantRoles)
   if (command.isRead !== true)
     throw requestInvalid(`"${command.name}" is not made by defineRead, so it cannot be watched`)
 
   const computed = (isShared: boolean): Computed => ({
-    name: JSON.stringify([command.name, input, isShared || caller]),
+    name: JSON.stringify([command.name, input, isShared || [caller, tenantRoles]]),
     // A refusal, such as for a member who was removed, must take the last value off the page.
     isFinal: (fault) => !hasTrait(fault, 'lagging') && !isOutage(fault),
     async compute(dependencies) {
@@ -54,6 +59,7 @@ export async function acceptRead(
       }
       const call = {
         caller,
+        scope,
         signal: new AbortController().signal,
         progress() {},
         watched: { dependencies, usesCaller } satisfies WatchedCall,

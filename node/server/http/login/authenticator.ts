@@ -131,6 +131,7 @@ function requireSameLogin(caller: Caller, now: Caller): void {
   if (
     now.id === caller.id &&
     now.kind === caller.kind &&
+    now.tenant === caller.tenant &&
     caller.roles.every((role) => now.roles.includes(role))
   )
     return

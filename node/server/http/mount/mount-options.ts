@@ -33,6 +33,8 @@ type MountUser =
       readonly id: string
       readonly roles?: readonly string[] | null | undefined
       readonly attributes?: Readonly<Record<string, unknown>> | undefined
+      /** Makes it a tenant's token, whose `roles` hold only there. */
+      readonly tenant?: string | undefined
     }
   | false
   | null

@@ -122,7 +122,7 @@ export async function identify(
   })
   const user = await inTime(node.runtime.host.clock, authenticateMsMax, finding)
   if (user === undefined || user === null || user === false) return anonymous
-  const { id, attributes } = user
+  const { id, attributes, tenant } = user
   const roles = user.roles ?? []
   if (typeof id !== 'string' || id === '' || !Array.isArray(roles))
     throw new TypeError(
@@ -130,6 +130,7 @@ export async function identify(
     )
   // The kind `user` would own the Troupe account of that name.
   const holding = (some: readonly string[]): Caller => ({ id, roles: some, kind: 'token', attributes })
+  if (tenant !== undefined) return { ...holding(roles as readonly string[]), tenant }
   const { access } = node.apps
   const withheld = operatorRoleNames.filter((role) => !access.hasRole(holding(operatorRoles), role))
   const isGranted = (role: string): boolean => !withheld.some((one) => access.hasRole(holding([role]), one))

@@ -11,11 +11,12 @@ import { requestInvalid } from '../fault-status.ts'
 import { identify, isForeign } from '../mount/mount.ts'
 import { mountedRequests } from '../mount/mounted-requests.ts'
 import { RawConnection } from '../rooms/raw-connection.ts'
+import { emitInScope, tenantIn, withScope } from '../../../../runtime/cell/tenants/scope.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
 import type { AppContext } from '../../../apps/app-context.ts'
 import type { AppSocket, EntitySocket, SocketParams } from '../../../apps/app-socket.ts'
-import type { Caller } from '../../../commands/framework/access.ts'
+import type { Admission, Caller } from '../../../commands/framework/access.ts'
 import type { Recheck } from '../login/authenticator.ts'
 import type { HttpContext } from '../http-context.ts'
 
@@ -50,15 +51,23 @@ export async function acceptSocket(
   guard.checkRate(caller, request)
   const protocol = chooseProtocol(endpoint.protocols, request)
   if (!('entity' in endpoint)) {
-    const authorize: Recheck = (now) =>
-      node.apps.access.authorize(now, { action: `socket ${pattern}`, role: endpoint.role })
-    await authorize(caller)
+    const { tenants, access } = node.apps
+    const wanted = { action: `socket ${pattern}`, role: endpoint.role }
+    const authorize = async (now: Caller): Promise<Admission> => {
+      if (tenants?.takesTenant(endpoint) === true)
+        return await tenants.admit(now, params['tenant'] ?? url.searchParams.get('tenant'), wanted)
+      await access.authorize(now, wanted)
+      return { caller: now, scope: tenants?.fixedScope(app.name, endpoint) }
+    }
+    const { caller: admitted, scope } = await authorize(caller)
     const open = (socket: WebSocket): void => {
+      if (scope !== undefined) emitInScope(socket, scope)
+      const opened = { caller: admitted, url, params, app, ...(scope && { tenant: tenantIn(scope) }) }
       socket.on(
         'close',
         authenticator.watch(login, caller, () => socket.terminate(), authorize),
       )
-      Promise.try(() => endpoint.open(socket, { caller, url, params, app })).catch((error: unknown) =>
+      Promise.try(() => withScope(scope, () => endpoint.open(socket, opened))).catch((error: unknown) =>
         socket.close(1011, report(error).code),
       )
     }

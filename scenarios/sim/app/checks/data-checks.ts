@@ -11,6 +11,7 @@ import { commitOf, journalSource } from '../../../../runtime/durable/state/repla
 import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { entityAt, readLive, readStored, storedEntities } from '../stored-entities.ts'
 import { brief } from '../timeline.ts'
+import { viewerOf } from '../../../../node/server/http/live/live-gateway.ts'
 import type { Commit } from '../../../../runtime/contracts/commit.ts'
 import type { ClientFrame } from '../../../../node/client/protocol.ts'
 import type { Caller } from '../../../../node/commands/framework/access.ts'
@@ -114,9 +115,10 @@ async function currentValue(arena: Arena, node: Node, caller: Caller, frame: Cli
     return encodeReply(await node.apps.call(read.name, read.input, { caller }), 'exact')
   }
   const path = entityPath({ name: input.type }, input.key)
-  await decide(node, { caller, operation: 'watch', path })
+  let entered: Caller | undefined
+  await decide(node, { caller, operation: 'watch', path, onEntry: (now) => (entered = now) })
   const entity = entityAt(arena, path)
-  const viewer = { id: caller.id, kind: caller.kind, roles: [...node.apps.access.rolesOf(caller)] }
+  const viewer = viewerOf(node, caller, entered)
   return entity && encodeReply(entity.definition.spec.view?.(await readLive(entity), viewer), 'exact')
 }
 

@@ -1,6 +1,10 @@
 // Decides which table a release uses for an index, and which earlier table can answer until that one is built.
 // It writes nothing, so that `troupe check` can ask too.
-import { comparedFields, searchField } from '../../../../../runtime/durable/state/index-fields.ts'
+import {
+  comparedFields,
+  searchField,
+  tenantField,
+} from '../../../../../runtime/durable/state/index-fields.ts'
 import { digestOf, payloadDigest } from '../../../../../runtime/durable/keys/digest.ts'
 import { entriesOf, notesOf, retiredPrefix } from '../index-catalog.ts'
 import { indexSignature, initialFields, propertyDigest } from '../index-signature.ts'
@@ -57,8 +61,9 @@ interface Version {
   readonly notes: TableNotes
 }
 
-export function declarationOf({ spec }: ActorDefinition): Declaration {
-  const { indexVersion = null, orders = [], carries = [] } = spec
+export function declarationOf({ spec, belongsToTenants }: ActorDefinition): Declaration {
+  const { indexVersion = null, orders: declared = [], carries = [] } = spec
+  const orders = belongsToTenants ? declared.map((order) => [tenantField, ...order]) : declared
   return { indexVersion, orders, carries, hasSearch: spec.search !== undefined }
 }
 

@@ -1,0 +1,78 @@
+// Erasing a tenant removes all of it from the files, keeps its id unused, and leaves the others alone.
+import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test, vi } from 'vitest'
+import { job, org, probe, slots, ticket, wait } from './desk.ts'
+import { codeOf, serveDesk } from './served-desk.ts'
+
+const suffixes = ['', '/1', '/a/b', `/${'é'.repeat(100)}`]
+const eventually = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
+
+function filesWith(folder: string, text: string): string[] {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())
+  const paths = files.map(({ parentPath, name }) => join(parentPath, name))
+  return paths.filter((path) =>
+    (['utf8', 'utf16le'] as const).some((encoding) => readFileSync(path).includes(text, 0, encoding)),
+  )
+}
+
+test.each([0, 1])('with %i threads, nothing of the tenant stays or returns', async (threads) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-tenants-'))
+  {
+    await using desk = await serveDesk({ data: folder.path, threads })
+    const { node } = desk
+    for (const tenant of ['acme', 'acme2']) {
+      await desk.found(tenant, { ann: 'owner' })
+      for (const suffix of suffixes)
+        await node.entity(ticket, tenant + suffix).ask('write', `secret-${tenant}-text`)
+    }
+    for (const key of ['acme/1', 'acme/2']) await node.entity(wait, key).ask('start')
+    await node.entity(probe, 'acme/active').ask('outcome')
+    const ann = desk.user('ann').client
+    const { request } = desk.withToken(await desk.tokenOf('acme', 'agent'))
+    using list = ann.watchRead('search', { tenant: 'acme' })
+    await list.caughtUp()
+    const other = await Array.fromAsync(node.admin.exportTenant('acme2'))
+    await eventually(async () =>
+      expect(await node.entity(slots, 'all').ask('status')).toEqual({ running: 1, waiting: 1 }),
+    )
+    expect(filesWith(folder.path, 'secret-acme-text')).not.toEqual([])
+
+    // Its own run erases it, and is erased too.
+    await ann.entity('job', 'acme/bye').ask('start', { way: 'erase own tenant', key: '' })
+    await eventually(async () =>
+      expect((await node.apps.call('state', { actor: 'troupe.erased-tenant/acme' })).state.phase).toBe(
+        'erased',
+      ),
+    )
+
+    await eventually(() => expect(list.state.error?.code).toBe('access-denied'))
+    expect((await request('/orgs/acme/ticket?key=acme/1')).status).toBe(401)
+    expect(await node.entity(slots, 'all').ask('status')).toEqual({ running: 0, waiting: 0 })
+    expect(await codeOf(node.entity(probe, 'acme/active').ask('timer', { way: 'ask', key: 'acme/1' }))).toBe(
+      'tenant-erased',
+    )
+    expect(await Array.fromAsync(node.admin.exportTenant('acme2'))).toEqual(other)
+    expect((await ann.call('search', { tenant: 'acme2' })).length).toBe(suffixes.length)
+    expect(await ann.call('sql all', { text: 'select distinct _tenant from ticket' })).toEqual([
+      { _tenant: 'acme2' },
+    ])
+    expect(await node.admin.eraseTenant('acme')).toMatchObject({ tenant: 'acme', isComplete: true })
+  }
+  expect(filesWith(folder.path, 'secret-acme-text')).toEqual([])
+  expect(filesWith(folder.path, 'secret-acme2-text')).not.toEqual([])
+
+  await using desk = await serveDesk({ data: folder.path, threads })
+  const { node } = desk
+  const attempts = [
+    node.entity(org, 'acme').ask('found'),
+    node.entity(ticket, 'acme/1').ask('write', 'again', { idempotencyKey: 'k' }),
+    node.entity(job, 'acme/new').ask('start', { way: 'tenant', key: '' }),
+    node.transact([node.entity(ticket, 'acme/2')], (one) => one.ask('write', 'again')),
+    desk.user('eve').client.call('found', { tenant: 'acme' }),
+    desk.tokenOf('acme', 'agent'),
+  ]
+  expect(await Promise.all(attempts.map(codeOf))).toEqual(attempts.map(() => 'tenant-erased'))
+  expect(await Array.fromAsync(node.admin.exportTenant('acme'))).toEqual([])
+})
