@@ -4,7 +4,7 @@ import { inputOf } from './input.ts'
 import { usageOf } from './usage.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ConsoleContext, MainContext, RoutedContext } from './context.ts'
-import type { FanOut, Listing, StreamFanOut } from './dispatch/fan-out.ts'
+import type { FanOut, StreamFanOut } from './dispatch/fan-out.ts'
 import type { Routing, StreamRouting } from './dispatch/routing.ts'
 import type { View } from './format/view.ts'
 import type { OfflineContext } from './offline-context.ts'
@@ -19,8 +19,6 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   /** The schema of an app command's result, or of each record. */
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
-  /** @internal */
-  readonly listing?: Listing<I, D>
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined
   /** The input must come from `inputOf`. */
@@ -39,8 +37,6 @@ interface Single<I, D, X> {
   readonly answers?: 'once'
   /** Runs it on the nodes that its `node` parameter selects. */
   readonly across?: FanOut<I, D>
-  /** @internal */
-  readonly listing?: Listing<I, D>
   /** The result must be JSON-serializable. */
   run(input: I, context: X): D | Promise<D>
 }

@@ -44,7 +44,7 @@ export function execute<I, D>(
   if (across === undefined || context.isRemote === true) return executeOnNode(node, command, input, context)
   const asked = targetNodes(node, command.name, { input, unasked: across.unasked(input) })
   if (asked !== undefined) return inNodes({ node, command, across, input, context }, asked)
-  if (command.listing === undefined || node.coordinator === undefined)
+  if (across.listing === undefined || node.coordinator === undefined)
     return executeOnNode(node, command, input, context)
   return listOwn({ node, command, input, context })
 }

@@ -18,15 +18,14 @@ export interface FanOut<I, D> {
   unasked(input: I): DefaultTarget
   /** Merges the nodes' results. The local result, if any, comes first. */
   merge(parts: readonly NodeResult<D>[], input: I): D
+  readonly listing?: Listing<I, D>
 }
 
 /** How a command that lists the actors of all threads gets the roots that a move has hidden from it. */
 export interface Listing<I, D> {
   /** The listed paths, with those of all roots. Undefined if the limit has cut the list anyway. */
   pathsIfComplete(result: D): readonly string[] | undefined
-  /** The input that lists one root and its descendants. */
-  inputFor(root: string, input: I): I
-  /** @param subtree the result for an input of `inputFor` */
+  /** @param subtree the command's result when its `path` is that of one root */
   add(result: D, subtree: D, input: I): D
 }
 

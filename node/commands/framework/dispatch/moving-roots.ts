@@ -7,7 +7,7 @@ import { expired, within } from '../../../../runtime/time/timeout.ts'
 import { homeMsMax } from './actor-home.ts'
 import { executeOnNode } from './execute-on-node.ts'
 import type { CommandRun, Incomplete } from './execute-on-node.ts'
-import type { Listing } from './fan-out.ts'
+import type { FanOut, Listing } from './fan-out.ts'
 import type { Located } from './location.ts'
 
 /** Roots that are looked up for one node's answer. An untrusted node can name any number. */
@@ -21,7 +21,7 @@ interface NodeAnswer {
 export async function answerOfNode<I, D>(run: CommandRun<I, D>): Promise<D> {
   const { node, command, input, context } = run
   const data = await executeOnNode(node, command, input, context)
-  if (command.listing === undefined || command.where?.(input).in !== 'all') return data
+  if (listingOf(run) === undefined || command.where?.(input).in !== 'all') return data
   const recentMoves = node.coordinator?.directory.recentMoves.paths().slice(0, lookupsPerNode) ?? []
   return recentMoves.length === 0 ? data : { ...data, recentMoves }
 }
@@ -32,14 +32,14 @@ export async function withMovingRoots<I, D>(
   merged: D,
   answers: ReadonlyMap<string, D>,
 ): Promise<D> {
-  const { listing } = run.command
+  const listing = listingOf(run)
   if (listing === undefined) return merged
   const { recentMoves: _, ...rest } = merged as NodeAnswer
   let result = rest as D
   const listed = listing.pathsIfComplete(result)
   if (listed === undefined) return result
   const missing = [...new Set([...answers.values()].flatMap(recentMovesOf)).difference(new Set(listed))]
-  const subtrees = await Promise.all(missing.map((path) => subtreeAt(run, listing, path)))
+  const subtrees = await Promise.all(missing.map((path) => subtreeAt(run, path)))
   for (const subtree of subtrees) {
     if (subtree === undefined || subtree === expired) continue
     // The root may have gone to a node that was not asked.
@@ -48,6 +48,10 @@ export async function withMovingRoots<I, D>(
   }
   const movingRoots = missing.filter((__, index) => subtrees[index] === expired)
   return movingRoots.length === 0 ? result : { ...result, ...({ movingRoots } satisfies Incomplete) }
+}
+
+function listingOf<I, D>({ command }: CommandRun<I, D>): Listing<I, D> | undefined {
+  return (command.across as FanOut<I, D> | undefined)?.listing
 }
 
 function recentMovesOf(answer: unknown): string[] {
@@ -59,14 +63,13 @@ function recentMovesOf(answer: unknown): string[] {
 /** @returns undefined if the root has ended, or was lost with its thread or node */
 async function subtreeAt<I, D>(
   { node, command, input, context }: CommandRun<I, D>,
-  listing: Listing<I, D>,
   path: string,
 ): Promise<D | undefined | typeof expired> {
   const over = new AbortController()
   const signal = AbortSignal.any([context.signal, over.signal])
   try {
     const asked = Promise.try(() =>
-      executeOnNode(node, command, listing.inputFor(path, input), { ...context, signal }),
+      executeOnNode(node, command, { ...input, path, node: undefined }, { ...context, signal }),
     )
     asked.catch(() => undefined)
     return await within(node.runtime.host.clock, { ms: homeMsMax }, asked)

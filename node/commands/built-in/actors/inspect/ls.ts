@@ -55,15 +55,14 @@ export const ls: Command<LsInput, Listed> = defineCommand({
   across: {
     unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => listedOfNodes(parts, limit),
-  },
-  listing: {
-    pathsIfComplete: ({ actors, total }) =>
-      actors.length < total ? undefined : actors.map((one) => one.path),
-    inputFor: (root, input) => ({ ...input, path: root, node: undefined }),
-    add(result, subtree: Listed & Located, { limit }) {
-      const { node } = subtree
-      const actors = subtree.actors.map((actor) => (node === undefined ? actor : locatedAt(actor, node)))
-      return { ...result, ...joined([result, { ...subtree, actors }], limit) }
+    listing: {
+      pathsIfComplete: ({ actors, total }) =>
+        actors.length < total ? undefined : actors.map((one) => one.path),
+      add(result, subtree: Listed & Located, { limit }) {
+        const { node } = subtree
+        const actors = subtree.actors.map((actor) => (node === undefined ? actor : locatedAt(actor, node)))
+        return { ...result, ...joined([result, { ...subtree, actors }], limit) }
+      },
     },
   },
   view: async () => (await import('./ls.view.ts')).ls,

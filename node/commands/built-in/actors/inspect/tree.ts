@@ -72,11 +72,10 @@ export const tree: Command<TreeInput, TreeResult> = defineCommand({
   across: {
     unasked: ({ path: rootPath }) => (rootPath === undefined ? 'all' : 'own'),
     merge: (parts, { limit }) => mergeNodeTrees(parts, limit),
-  },
-  listing: {
-    pathsIfComplete: ({ branches, left }) => (left > 0 ? undefined : branches.map((root) => root.path)),
-    inputFor: (root, input) => ({ ...input, path: root, node: undefined }),
-    add: (result, subtree, { limit }) => withRoot(result, subtree, limit),
+    listing: {
+      pathsIfComplete: ({ branches, left }) => (left > 0 ? undefined : branches.map((root) => root.path)),
+      add: (result, subtree, { limit }) => withRoot(result, subtree, limit),
+    },
   },
   view: async () => (await import('./tree.view.ts')).tree,
   run({ path: rootPath, depth, limit }, { local }) {
