@@ -428,7 +428,7 @@ export const faultTable = {
   'trust-missing': ['refusal', 400, 'settings', 'unstartable'],
   'trust-taken': ['refusal', 409],
   'upcast-failed': ['refusal', 400, 'incompatible'],
-  'upgrade-failed': ['bug', 400, 'incompatible'],
+  'upgrade-failed': ['bug', 400, 'incompatible', 'error'],
   'upkeep-missing': ['refusal', 400, 'unstartable'],
   'url-invalid': ['refusal', 400, ...invalid],
   'view-failed': ['refusal', 500, 'error'],

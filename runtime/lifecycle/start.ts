@@ -172,9 +172,10 @@ function startFailed(cell: Cell, error: unknown, onStarted: StartCallback | unde
   if (onStarted?.(fault, directive) !== true) host.supervision.failed(cell, fault, directive)
 }
 
-/** A failed start cannot be resumed, and a restart cannot repair a damaged journal. */
+/** A failed start cannot be resumed, and a restart cannot repair a damaged journal or an entity's upgrade. */
 function afterFailedStart(cell: Cell, error: unknown, fault: Fault): Directive {
   if (fault.code === 'journal-damaged') return 'stop'
+  if (fault.code === 'upgrade-failed' && cell.host.isEntity(cell)) return 'stop'
   const directive = cell.host.supervision.directive(cell, error)
   return directive === 'resume' ? 'restart' : directive
 }

@@ -207,6 +207,9 @@ function withFailure(host: Host, { to }: Envelope, fault: Fault): Fault {
   const exit = (to as Partial<Cell>).extrasIfAny?.exit
   const failure = exit?.cause === 'failed' ? exit.fault : host.asks.failureOf?.(to.path)
   if (failure === undefined) return fault
+  // Only other code helps, so the caller is told what is wrong instead of being told to wait.
+  if (failure.code === 'upgrade-failed' && failure.details?.['needsNewerCode'] !== true)
+    return Fault.from(failure)
   return new Fault(fault.code, `${fault.message}. ${failure.message}`, {
     hint: failure.hint,
     details: {

@@ -2,12 +2,15 @@
 import { escapeText, keyStep } from '../faults/escape.ts'
 import { describeUnsupported, payloadKind, isBytesWithProperties } from './payload-kind.ts'
 import { inspectCustom, ownProperty, valueGetters } from '../base/own-property.ts'
+import { pathBytesMax } from '../contracts/path.ts'
 import type { IsRef, PayloadKind } from './payload-kind.ts'
 
 /** Nesting depth of a message, reply or stored record, because the codec recurses. A deeper one is refused. */
 export const payloadDepthMax = 64
 /** Values in one message, reply or stored record, including containers and map keys. More are refused. */
 export const payloadNodesMax = 1_000_000
+/** The codec needs no more for a value, besides its text or its binary data. */
+const valueBytesMost = 32
 /** Characters shown of one property's name. */
 const keyShownMax = 40
 
@@ -18,9 +21,16 @@ export interface PayloadProblem {
   readonly what: string
 }
 
-/** How many values there are, as `payloadNodesMax` counts them, or why they cannot be serialized. */
+export interface PayloadSize {
+  /** As `payloadNodesMax` counts them. */
+  readonly values: number
+  /** At least as many as it takes when it is encoded. */
+  readonly bytes: number
+}
+
+/** The size of a value, or why it cannot be serialized. */
 export type PayloadVerdict =
-  | { readonly values: number; readonly problem?: undefined }
+  | (PayloadSize & { readonly problem?: undefined })
   | { readonly problem: PayloadProblem }
 
 export interface PayloadRules {
@@ -28,6 +38,8 @@ export interface PayloadRules {
   readonly valuesMax: number
   /** Also refuses properties of binary data. That check reads all of the bytes, so messages go without it. */
   readonly isStored?: boolean
+  /** How many containers are above the value, if it is a part of another. */
+  readonly depth?: number
 }
 
 /**
@@ -42,7 +54,8 @@ export function findPayloadProblem(value: unknown, isRef: IsRef): PayloadProblem
 export function judgePayload(value: unknown, rules: PayloadRules): PayloadVerdict {
   const validator = new PayloadValidator(rules)
   const found = validator.check(value)
-  if (found === undefined) return { values: validator.values }
+  if (found === undefined)
+    return { values: validator.values, bytes: validator.bytes + valueBytesMost * validator.values }
   const { what, steps, cycleDepth } = found
   const pathTo = (depth: number): string => `$${steps.slice(0, depth).join('')}`
   const path = pathTo(Infinity)
@@ -70,6 +83,8 @@ function under(step: string, found: Finding): Finding {
 /** Depth-first. The recursion ends at `payloadDepthMax`. */
 class PayloadValidator {
   values = 0
+  /** Of texts, names and binary data. */
+  bytes = 0
   readonly #rules: PayloadRules
   readonly #above: object[] = []
 
@@ -84,6 +99,7 @@ class PayloadValidator {
       if (++this.values > this.#rules.valuesMax) return finding(tooMany)
       // Only objects have contents.
       if (kind !== 'leaf') return this.#container(value as object, kind)
+      this.bytes += leafBytesOf(value)
       return typeof value === 'object' && this.#rules.isStored === true && isBytesWithProperties(value)
         ? finding('binary data with properties of its own')
         : undefined
@@ -95,7 +111,8 @@ class PayloadValidator {
   #container(value: object, kind: PayloadKind): Finding | undefined {
     const cycleDepth = this.#above.indexOf(value)
     if (cycleDepth >= 0) return { ...finding('a cycle'), cycleDepth }
-    if (this.#above.length >= payloadDepthMax) return finding(`nested deeper than ${payloadDepthMax} levels`)
+    if (this.#above.length + (this.#rules.depth ?? 0) >= payloadDepthMax)
+      return finding(`nested deeper than ${payloadDepthMax} levels`)
     if (this.values + sizeOf(value) > this.#rules.valuesMax) return finding(tooMany)
     this.#above.push(value)
     let found: Finding | undefined
@@ -107,6 +124,7 @@ class PayloadValidator {
 
   #record(record: object): Finding | undefined {
     for (const key of Object.getOwnPropertyNames(record)) {
+      this.bytes += 3 * key.length
       const found = key.isWellFormed()
         ? this.#property(record, key)
         : finding('a name with half a character in it (a lone surrogate)')
@@ -193,6 +211,14 @@ function membersOf(container: object, kind: PayloadKind): unknown[] {
   else if (kind === 'set') Set.prototype.forEach.call(container, (member) => row.push(member))
   else for (const key of Reflect.ownKeys(container)) row.push(ownProperty(container, key)?.value)
   return row
+}
+
+/** A ref or a fault counts as a text of the longest path. */
+function leafBytesOf(leaf: unknown): number {
+  if (typeof leaf === 'string') return 3 * leaf.length
+  if (typeof leaf === 'bigint') return String(leaf).length
+  if (typeof leaf !== 'object' || leaf === null || leaf instanceof Date) return 0
+  return ArrayBuffer.isView(leaf) || leaf instanceof ArrayBuffer ? leaf.byteLength : pathBytesMax
 }
 
 /** At least how many values a container holds. */

@@ -1,6 +1,8 @@
 // Notes the defaults of the running release, so that `troupe check` can see when a later one changes them.
 // An entity that has slept since a field was added gets the default of the release that wakes it.
 import { atAnotherTime } from '../../platform/clock-use.ts'
+import { copyData } from '../../../runtime/base/copy-data.ts'
+import { isDictionary } from '../../../runtime/base/predicates.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { readLocalNote, writeLocalNote } from '../../journal/maintenance/local-note.ts'
 import { fieldsOf } from '../../../runtime/durable/state/state-fields.ts'
@@ -11,28 +13,49 @@ const noteName = 'defaults'
 /** Enough calls of `state()` to notice a default that depends on chance. */
 const samples = 16
 
-/** For each field of `state()`, a digest of its value; null if that depends on the key, the time or chance. */
+/** For each field of `state()`, a digest of its constant parts; null if all of it depends on the key, the time or chance. */
 export type Defaults = ReadonlyMap<string, string | null>
 
+/** Stands for a part that differs between the samples. */
+const varying = '\0varying'
+
 export function defaultsOf({ spec }: ActorDefinition): Defaults {
-  const digests = (key: string): Map<string, string> => {
-    const state = spec.state?.(key)
-    return new Map(
-      fieldsOf(state).map((field) => [field, payloadDigest(Reflect.get(state as object, field))]),
-    )
-  }
+  // A copy, since `state()` may return objects that it changes in its next call.
+  const sample = (key: string): unknown => copyData(spec.state?.(key))
   try {
-    const others = Array.from({ length: samples }, (_, at) => digests(String(at * 7 + 1)))
+    const first = atAnotherTime(() => sample('key')).value
+    const states = [first, ...Array.from({ length: samples }, (_, at) => sample(String(at * 7 + 1)))]
     return new Map(
-      Array.from(atAnotherTime(() => digests('key')).value, ([field, digest]) => [
-        field,
-        others.every((other) => other.get(field) === digest) ? digest : null,
-      ]),
+      fieldsOf(first).map((field) => {
+        const part = constantPart(states.map((state): unknown => Reflect.get(Object(state) as object, field)))
+        return [field, part === varying ? null : payloadDigest(part)]
+      }),
     )
   } catch {
     // It needs a key of a certain form.
     return new Map()
   }
+}
+
+/** What the samples of one value have in common, at any depth. */
+function constantPart(values: readonly unknown[]): unknown {
+  const [first] = values
+  const digest = payloadDigest(first)
+  if (values.every((value) => payloadDigest(value) === digest)) return first
+  const containers = values.map(membersOf)
+  const common = [...(containers[0]?.keys() ?? [])]
+    .toSorted()
+    .filter((key) => containers.every((members) => members?.has(key) === true))
+    .map((key) => [key, constantPart(containers.map((members) => members?.get(key)))] as const)
+    .filter(([, part]) => part !== varying)
+  return common.length === 0 ? varying : new Map(common)
+}
+
+/** By key or position. The members of a Set are their own keys. */
+function membersOf(value: unknown): Map<string, unknown> | undefined {
+  if (Array.isArray(value) || isDictionary(value)) return new Map(Object.entries(value))
+  if (!(value instanceof Map || value instanceof Set)) return undefined
+  return new Map(value.entries().map(([key, member]: [unknown, unknown]) => [payloadDigest(key), member]))
 }
 
 /** By entity type, for the release that has last run on this journal. */

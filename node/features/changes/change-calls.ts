@@ -4,6 +4,7 @@ import { definePeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { PeerCall } from '../../cluster/peer-calls/peer-call.ts'
 import type { Mark } from './change-position.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
+import type { SharedObjects } from '../../../runtime/contracts/commit.ts'
 import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { DurableTimer } from '../../../runtime/durable/delivery-state.ts'
 
@@ -29,6 +30,8 @@ export interface WalkedEntity extends Pick<JournalHead, 'seq' | 'atMs'> {
   readonly path: string
   readonly key: string
   readonly state?: unknown
+  /** What `state` loses on its way from another node. */
+  readonly shared?: SharedObjects | undefined
   /** Of `state`. An owner with the previous release leaves it out. */
   readonly version?: number
   /** Its stored state has an older shape than the owner's definition. */

@@ -9,6 +9,7 @@ import { duePaths, entityKeyOf, headPage, headsAt, readEntity, storedEntity } fr
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
 import { walkCall } from './change-calls.ts'
 import { erasedAtMs } from '../../../runtime/durable/state/erasure-mark.ts'
+import { findSharedObjects, restoreSharedObjects } from '../../../runtime/durable/state/shared-objects.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
@@ -45,7 +46,11 @@ export class EntityWalk {
     return whileServing(cluster, request, async () => {
       const page = await this.#localPage(request)
       await cluster?.mirrors?.reads.beforeShowing(request)
-      return page
+      if (request.withStates !== true) return page
+      const entities = page.entities.map((one) =>
+        Object.assign(one, { shared: findSharedObjects(one.state) }),
+      )
+      return { ...page, entities }
     })
   }
 
@@ -66,6 +71,7 @@ export class EntityWalk {
     const entities = pages
       .flatMap((page) => page.entities)
       .filter(({ path }) => next === null || path <= next)
+    for (const { state, shared } of entities) restoreSharedObjects(state, shared)
     return {
       entities: entities.toSorted((a, b) => (a.path < b.path ? -1 : 1)),
       next,

@@ -20,6 +20,7 @@ import { indexFieldsOf } from '../state/index-fields.ts'
 import { AssignmentWatch } from './assignment-watch.ts'
 import { ColumnCheck } from './column-check.ts'
 import { DirectChangeCheck } from './direct-change-check.ts'
+import { EventResultCheck } from './event-result-check.ts'
 import { SavedState } from './saved-state.ts'
 import { storedCopy } from '../state/stored-copy.ts'
 import { encryptKeptReplies, stageTimedExpiry } from '../keys/key-expiry.ts'
@@ -62,6 +63,8 @@ export class Atomic implements AtomicContext, WriteMode {
   readonly #saved: SavedState | undefined
   /** Only with events, from the first handler that reads the state. */
   #directChanges: DirectChangeCheck | undefined = undefined
+  /** Only with events, from the first of them. */
+  #eventResults: EventResultCheck | undefined = undefined
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
   #lent: LentState | undefined = undefined
@@ -219,12 +222,16 @@ export class Atomic implements AtomicContext, WriteMode {
     open.events ??= []
     try {
       this.#refuseDirectChange(open, 'before-events')
+      const results = (this.#eventResults ??= new EventResultCheck(cell, this.#log))
       for (const [name, payload, version] of events) {
         checkStorable(payload, `persist "${name}" in "${cell.path}"`, { name: 'payload' })
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
         const of = { definition: cell.definition, id: cell.path }
-        const next = appliedTo(cell.state, of, this.#log.seq + 1, [name, storedCopy(payload), version])
+        const apply = (state: unknown): unknown =>
+          appliedTo(state, of, this.#log.seq + 1, [name, storedCopy(payload), version])
+        results.track(apply)
+        const next = apply(cell.state)
         if (next !== cell.state && !mayReplace(cell.state, next))
           throw new Fault(
             'event-failed',
@@ -234,7 +241,7 @@ export class Atomic implements AtomicContext, WriteMode {
             },
           )
         cell.state = next
-        this.#directChanges?.follow((state) => appliedTo(state, of, 0, [name, storedCopy(payload), version]))
+        this.#directChanges?.follow(apply)
       }
     } catch (error) {
       // The event may be half applied.
@@ -273,7 +280,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const open = this.#opened
     this.#beforeEvents()
     this.#endWatch(open)
-    this.#directChanges?.end()
+    this.#resetEventChecks()
     open.forgets = true
     open.creates = false
     open.unseen = undefined
@@ -287,7 +294,7 @@ export class Atomic implements AtomicContext, WriteMode {
   stateReplaced(): void {
     this.#saved?.reset()
     this.#columns?.reset()
-    this.#directChanges?.end()
+    this.#resetEventChecks()
     this.#view = this.#lent = this.#appendedChange = undefined
     this.#mutations?.accept()
   }
@@ -507,6 +514,7 @@ export class Atomic implements AtomicContext, WriteMode {
       const { state, hasData } = await this.#stored.reread()
       if (cell.incarnation === incarnation) cell.state = state
       this.#saved?.reset(!hasData)
+      this.#resetEventChecks()
     } else if (this.#saved !== undefined) cell.state = this.#saved.undo()
     this.open = undefined
     this.#mutations?.accept()
@@ -547,11 +555,18 @@ export class Atomic implements AtomicContext, WriteMode {
   #endHandler(open: OpenMessage): void {
     this.#endWatch(open)
     try {
+      // This comes first, because the other check would blame the handler for an odd key that an event has added.
+      this.#eventResults?.check()
       this.#refuseDirectChange(open, 'at-end')
     } catch (error) {
       open.failure ??= { error }
     }
     this.#directChanges?.end()
+  }
+
+  #resetEventChecks(): void {
+    this.#directChanges?.reset()
+    this.#eventResults = undefined
   }
 
   /** @throws {Fault} `event-failed` */

@@ -1,108 +1,95 @@
 // Finds out whether a handler of an entity with events has changed its state directly, which no record would store.
 //
 // The handler has the real state, since that must show its events at once and must survive `structuredClone`. So the
-// check lists all of the state's values when the handler gets it, and compares them before each event and at the end.
-// A handler that persists many events would pay for the whole state each time. Its later events are applied to a copy
-// instead, and the state must equal that copy at the end.
-import { bytesOf } from '../state/patches/shapes.ts'
+// state is compared with its image before each event and at the end. A handler that persists many events would pay for
+// the whole state each time. Its later events are applied to a copy instead, and the state must equal that copy at the end.
 import { copyData } from '../../base/copy-data.ts'
-import { isBytesWithProperties } from '../../protocol/payload-kind.ts'
 import { isRef } from '../../messaging/ref.ts'
 import { judgePayload } from '../../protocol/payload.ts'
 import { storedValuesMost } from '../state/storable.ts'
+import { membersOf, StateImage } from './state-image.ts'
 
-/** A handler's lists may have this many values together before it continues with a copy. */
-const listedValuesMost = 250_000
+/** A handler's updates of the image may cover this many objects together before it continues with a copy. */
+const updatedObjectsMost = 100_000
 
-type Baseline =
-  | { readonly kind: 'list'; readonly values: readonly unknown[] }
-  | { readonly kind: 'copy'; state: unknown }
+interface Loan {
+  readonly handler: string
+  readonly image: StateImage
+  updates: number
+  /** Set once the handler's events go to a copy. */
+  copy?: { state: unknown } | undefined
+}
 
 export class DirectChangeCheck {
+  /** It can be made again, so it need not multiply the memory of an idle entity. */
+  #image: WeakRef<StateImage> | undefined = undefined
   /** While a handler has the state. */
-  #loan: { readonly handler: string; baseline: Baseline; lists: number } | undefined = undefined
+  #loan: Loan | undefined = undefined
 
   /** The handler is about to get the state. */
   lend(handler: string, state: unknown): void {
-    this.#loan ??= { handler, baseline: { kind: 'list', values: listValues(state) }, lists: 1 }
+    if (this.#loan !== undefined) return
+    let image = this.#image?.deref()
+    if (image === undefined) this.#image = new WeakRef((image = new StateImage(state)))
+    else image.update(state)
+    this.#loan = { handler, image, updates: 0 }
   }
 
   /** Call for each event. @param apply applies it to a state */
   follow(apply: (state: unknown) => unknown): void {
-    const baseline = this.#loan?.baseline
-    if (baseline?.kind === 'copy') baseline.state = apply(baseline.state)
+    const copy = this.#loan?.copy
+    if (copy !== undefined) copy.state = apply(copy.state)
   }
 
   /** Events have changed the state, which the handler may still have. */
   accept(state: unknown): void {
     const loan = this.#loan
-    if (loan?.baseline.kind !== 'list') return
-    const isCostly = ++loan.lists > 3 && loan.lists * loan.baseline.values.length > listedValuesMost
-    loan.baseline = (isCostly ? copyBaseline(state) : undefined) ?? {
-      kind: 'list',
-      values: listValues(state),
-    }
+    if (loan === undefined || loan.copy !== undefined) return
+    loan.image.update(state)
+    if (++loan.updates > 8 && loan.updates * loan.image.objects > updatedObjectsMost)
+      loan.copy = copyOf(state)
   }
 
   /** @returns the handler's name if it has changed the state */
   culprit(state: unknown, when: 'before-events' | 'at-end'): string | undefined {
     if (this.#loan === undefined) return undefined
-    const { handler, baseline } = this.#loan
-    if (baseline.kind === 'copy' && when === 'before-events') return undefined
-    const [before, isSame] =
-      baseline.kind === 'list' ? [baseline.values, Object.is] : [listValues(baseline.state), isAlike]
-    const values = listValues(state)
-    const isIntact = values.length === before.length && values.every((value, at) => isSame(value, before[at]))
-    return isIntact ? undefined : handler
+    const { handler, image, copy } = this.#loan
+    if (when === 'before-events') return copy === undefined && image.update(state) ? handler : undefined
+    const hasChanged = image.update(state, { withPrototypes: true })
+    const isIntact = copy === undefined ? !hasChanged : isAlike(state, copy.state)
+    return isIntact && !image.hasOtherOddKeys() ? undefined : handler
   }
 
   end(): void {
     this.#loan = undefined
   }
+
+  /** The state has been replaced. */
+  reset(): void {
+    this.#image = this.#loan = undefined
+  }
 }
 
 /** Undefined if a copy would differ from the state, or would share an instance of a class with it. */
-function copyBaseline(state: unknown): Baseline | undefined {
+function copyOf(state: unknown): Loan['copy'] {
   const { problem } = judgePayload(state, { isRef, valuesMax: storedValuesMost })
-  return problem === undefined ? { kind: 'copy', state: copyData(state) } : undefined
+  return problem === undefined ? { state: copyData(state) } : undefined
 }
 
-/** The members of two objects are compared where they stand in the lists. */
-function isAlike(a: unknown, b: unknown): boolean {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b)
-  return isRef(a) && isRef(b) ? a.path === b.path : Object.getPrototypeOf(a) === Object.getPrototypeOf(b)
-}
-
-/** Breadth-first, with each object's identity. */
-function listValues(root: unknown): unknown[] {
-  const values = [root]
-  const seen = new Set<object>()
-  for (let at = 0; at < values.length; at++) {
-    const value = values[at]
-    if (typeof value !== 'object' || value === null || seen.size === seen.add(value).size) continue
-    const prototype: unknown = Object.getPrototypeOf(value)
-    if (prototype === Object.prototype || prototype === null) addProperties(values, value)
-    else if (Array.isArray(value)) {
-      // Unlike a loop over the indexes, this includes `list[-1]`, and does not visit the holes before a far index.
-      const items = Object.values<unknown>(value)
-      values.push(value.length, items.length, Object.getOwnPropertySymbols(value).length)
-      for (const item of items) values.push(item)
-    } else if (value instanceof Map || value instanceof Set) {
-      values.push(value.size)
-      value.forEach((member: unknown, key: unknown) => values.push(key, member))
-      addProperties(values, value)
-    } else if (value instanceof Date) {
-      values.push(value.getTime())
-      addProperties(values, value)
-    } else if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer)
-      values.push(bytesOf(value).toString('latin1'), isBytesWithProperties(value))
+/** Whether two states have equal values, and the same objects in the same places. */
+function isAlike(state: unknown, copy: unknown): boolean {
+  const pairs = new Map<object, object>()
+  const isPair = (a: unknown, b: unknown): boolean => {
+    if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b)
+    if (isRef(a) && isRef(b)) return a.path === b.path
+    if (!pairs.has(a)) pairs.set(a, b)
+    return pairs.get(a) === b && Object.getPrototypeOf(a) === Object.getPrototypeOf(b)
   }
-  return values
-}
-
-function addProperties(values: unknown[], object: object): void {
-  const [names, symbols] = [Object.getOwnPropertyNames(object), Object.getOwnPropertySymbols(object)]
-  values.push(names.length + symbols.length)
-  for (const key of symbols.length === 0 ? names : [...names, ...symbols])
-    values.push(key, Reflect.get(object, key))
+  if (!isPair(state, copy)) return false
+  // The loop also visits the pairs that it adds.
+  for (const [a, b] of pairs) {
+    const [own, other] = [membersOf(a), membersOf(b)]
+    if (own.length !== other.length || !own.every((member, at) => isPair(member, other[at]))) return false
+  }
+  return true
 }

@@ -1,6 +1,7 @@
 // Handles `$import`, with which `troupe import` gives an entity a state without running a handler.
 import { Fault } from '../../faults/fault.ts'
 import { currentState, isRewrite } from './replay.ts'
+import { isSameState } from './same-state.ts'
 import { erasedAtMs } from './erasure-mark.ts'
 import type { Cell } from '../../cell/cell.ts'
 import type { Envelope, Postponed } from '../../protocol/envelope.ts'
@@ -52,7 +53,7 @@ async function store(
     })
   const state = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, given)
   const exists = durable.stored.log.willHaveData !== false
-  if (exists && process.getBuiltinModule('node:util').isDeepStrictEqual(cell.state, state)) return 'equal'
+  if (exists && isSameState(cell.state, state)) return 'equal'
   const erasureMs = erasedAtMs(durable.deliveryState)
   if (erasureMs !== undefined && erasureMs !== knownErasureMs) return 'deleted'
   if (exists && !replaces) return 'different'

@@ -399,11 +399,11 @@ function restoredState(
   try {
     return checkedUpgrade(definition, data, version, fresh)
   } catch (error) {
-    throw Fault.wrap(
-      error,
-      'upgrade-failed',
-      `Cannot recover "${id}": cannot upgrade "${definition.name}" from version ${version}`,
-    )
+    const attempt = `Cannot recover "${id}": cannot upgrade "${definition.name}" from version ${version}`
+    // With its own code, a Fault of `upgrade` would look like the refusal of a message.
+    throw Fault.is(error)
+      ? new Fault('upgrade-failed', `${attempt}: ${error.message}`, { hint: error.hint, cause: error })
+      : Fault.wrap(error, 'upgrade-failed', attempt)
   }
 }
 

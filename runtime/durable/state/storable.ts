@@ -3,26 +3,34 @@
 import { Fault } from '../../faults/fault-class.ts'
 import { isRef } from '../../messaging/ref.ts'
 import { judgePayload, payloadNodesMax } from '../../protocol/payload.ts'
+import type { PayloadSize } from '../../protocol/payload.ts'
 
 /** No stored state has more values, since its reader would refuse it. */
 export const storedValuesMost: number = 4 * payloadNodesMax
 
+interface StorableOptions {
+  /** Stands for the value in the path of a problem. */
+  readonly name?: string
+  readonly valuesMax?: number
+}
+
 /**
  * @param attempt completes "Cannot …"
- * @param options.name stands for the value in the path of a problem
  * @returns how many values it has
  * @throws {Fault} `payload-unencodable`
  */
-export function checkStorable(
+export function checkStorable(value: unknown, attempt: string, options?: StorableOptions): number {
+  return measureStorable(value, attempt, options).values
+}
+
+/** Like `checkStorable`. */
+export function measureStorable(
   value: unknown,
   attempt: string,
-  {
-    name = 'state',
-    valuesMax = payloadNodesMax,
-  }: { readonly name?: string; readonly valuesMax?: number } = {},
-): number {
+  { name = 'state', valuesMax = payloadNodesMax }: StorableOptions = {},
+): PayloadSize {
   const verdict = judgePayload(value, { isRef, valuesMax, isStored: true })
-  if (verdict.problem === undefined) return verdict.values
+  if (verdict.problem === undefined) return verdict
   const { path, what } = verdict.problem
   throw new Fault('payload-unencodable', `Cannot ${attempt}: ${name}${path.slice(1)} is ${what}`, {
     hint: 'Keep plain data, Map, Set, Date, bytes, refs or Faults in the state.',

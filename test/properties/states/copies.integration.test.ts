@@ -1,4 +1,5 @@
 // A copy of the states is right, or says that it is not: exports, the index, and what a later release makes of them.
+import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,7 +10,7 @@ import { importStates } from '../../../node/commands/built-in/entities/import-st
 import { bodyOfJson } from '../../../node/journal/import-export/commit-json.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { temporaryFolder } from '../../actors/ledger/support.ts'
-import { changes, changesOf, holder, kinds, stateOf } from './odd-changes.ts'
+import { changes, changesOf, described, holder, kinds, stateOf } from './odd-changes.ts'
 
 const signal = new AbortController().signal
 const start = (entities, data = temporaryFolder(), warnings: unknown[] = []): Promise<any> =>
@@ -39,12 +40,27 @@ test('each state that can be stored is exported and imported exactly', async () 
   await Promise.all(
     cases.flatMap(({ kind, name }, at) => [ask(source, at, 'open', kind), ask(source, at, 'change', name)]),
   )
-  await imported(target, 'holder', await exported(source, 'holder'))
+  const lines = await exported(source, 'holder')
+  await imported(target, 'holder', lines)
+  for (const node of [source, target])
+    expect(await imported(node, 'holder', lines)).toMatchObject({ equal: cases.length })
   for (const [at, { kind, name }] of cases.entries()) {
     const model = { ...stateOf(kind), count: 1 }
     changes[name].make(model)
-    expect(await ask(target, at, 'get'), name).toStrictEqual(model)
+    expect(await ask(target, at, 'get'), name).toStrictEqual(described(model))
   }
+})
+
+test('a place that was edited in an export keeps its own value', async () => {
+  await using node = await start([holder])
+  await node.entity(holder, 'a').ask('open', 'small plain')
+  await node.entity(holder, 'a').ask('change', 'one object twice')
+  const [line] = await exported(node, 'holder')
+  await imported(node, 'holder', [{ ...line, key: 'b', state: { ...line.state, loose: { one: 2 } } }])
+  expect(await node.entity(holder, 'b').ask('get')).toMatchObject({
+    state: { record: { one: 1 }, loose: { one: 2 } },
+  })
+  await expect(imported(node, 'holder', [{ ...line, same: [1] }])).rejects.toThrow('"same" is not')
 })
 
 const seat: any = defineEntity('seat', {
@@ -54,7 +70,7 @@ const seat: any = defineEntity('seat', {
       self.state.holder = name
       self.after(3_600_000, 'expire', new Set([name]))
     },
-    remind: (self) => self.every(60_000, 'expire'),
+    remind: (self) => self.every(60_000, 'expire', undefined, { key: 'remind' }),
     odd: ({ state }) => void (state.plan.since = 'never'),
     expire() {},
     get: ({ state }) => state.holder,
@@ -183,7 +199,25 @@ const customer = (more): any =>
     on: { visit: ({ state }) => state.visits++, pay: ({ state }: any) => void (state.paidAt ??= 1) },
   })
 
+const besideChance = {
+  'the state': (plan) => ({ plan, id: randomUUID() }),
+  'an object': (plan) => ({ account: { plan, id: randomUUID() } }),
+  'a deeper object': (plan) => ({ account: { at: new Date(), terms: { plan, id: randomUUID() } } }),
+  'a list': (plan) => ({ account: [randomUUID(), plan] }),
+  'a Map': (plan) => ({
+    account: new Map([
+      ['plan', plan],
+      [randomUUID(), ''],
+    ]),
+  }),
+  'a Set': (plan) => ({ account: new Set([randomUUID(), plan]) }),
+}
+
 test.each([
+  ...Object.entries(besideChance).flatMap(([where, make]): any => [
+    [`a changed constant beside chance in ${where}`, () => make('lifetime'), () => make('trial'), 'migrate'],
+    [`the same constant beside chance in ${where}`, () => make('trial'), () => make('trial'), undefined],
+  ]),
   ['a changed constant', () => ({ plan: 'lifetime' }), () => ({ plan: 'trial' }), 'migrate'],
   ['the same constant', () => ({ plan: 'trial' }), () => ({ plan: 'trial' }), undefined],
   ['a time', () => ({ at: new Date() }), () => ({ at: new Date() }), undefined],

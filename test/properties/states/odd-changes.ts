@@ -1,5 +1,6 @@
 // Changes of a state, each with the verdict of a plain model: the place that is refused, or none.
 import { defineEntity } from 'troupe'
+import { findSharedObjects } from '../../../runtime/durable/state/shared-objects.ts'
 
 class Money {
   cents = 1
@@ -15,6 +16,38 @@ const places = {
   'state.list[1]': (state, value) => (state.list[1] = value),
   'state.list[0].inner': (state, value) => (state.list[0].inner = value),
   'state.map.values()[0]': (state, value) => state.map.set('a', value),
+}
+
+/** Other ways in which code reaches the place of a value. */
+const routes: Record<string, [place: string, put: (state, value) => unknown]> = {
+  'a new object, afterwards': [
+    'state.loose.inner',
+    (state, value) => {
+      const made: any = {}
+      state.loose = made
+      made.inner = value
+    },
+  ],
+  'an item that has moved': [
+    'state.loose[0].inner',
+    (state, value) => ((state.loose = state.list.splice(0, 1))[0].inner = value),
+  ],
+  'a found item': [
+    'state.list[1].inner',
+    ({ list }, value) => (list.find(({ id }) => id === 2).inner = value),
+  ],
+  'the front of a list': ['state.list[1]', ({ list }, value) => list.unshift(0, value)],
+  'a clone': [
+    'state.record.inner',
+    (state, value) => (state.record = { ...structuredClone(state.record), inner: value }),
+  ],
+  'an iterated member of the map': [
+    'state.map.values()[1].inner',
+    ({ map }, value) => {
+      map.set('b', {})
+      ;[...map.values()][1].inner = value
+    },
+  ],
 }
 
 const refusedValues = {
@@ -41,6 +74,8 @@ const storedValues = {
   'Map with an object as its key': () => new Map([[{ id: 1 }, new Set([new Date(5)])]]),
   'odd keys': () => JSON.parse('{"__proto__":1,"__keys__":2,"$date":3}'),
   deep: () => nested(58),
+  'object without a prototype': () => Object.groupBy([1, 2], (number) => `group ${number}`),
+  'invalid date': () => new Date(Number.NaN),
 }
 
 /** A change without a `place` is stored. */
@@ -84,6 +119,11 @@ for (const [place, put] of Object.entries(places)) {
     changes[`${name} in ${place}`] = { make: (state) => put(state, value()) }
 }
 
+for (const [route, [place, put]] of Object.entries(routes)) {
+  changes[`instance in ${route}`] = { make: (state) => put(state, new Money()), place }
+  changes[`emoji in ${route}`] = { make: (state) => put(state, '🌻') }
+}
+
 /** The other fields decide which of the codec's paths a state takes, and its size whether it gets patches. */
 export const kinds = ['small plain', 'small special', 'large plain', 'large special']
 
@@ -103,6 +143,11 @@ export function changesOf(kind: string): string[] {
   )
 }
 
+/** A reply does not say which of its objects lack a prototype, or are one object, so this lists them beside it. */
+export function described(state: any) {
+  return { state: structuredClone(state), shared: findSharedObjects(state) }
+}
+
 const spec = {
   state: () => ({}) as any,
   readOnly: ['show'] as const,
@@ -110,12 +155,19 @@ const spec = {
     open: (self, kind: string) => void (self.state = stateOf(kind)),
     count: ({ state }) => void state.count++,
     change: ({ state }, name: string) => void (state.count++, changes[name].make(state)),
+    plain: ({ state }) => state,
     show: ({ state }) => state,
-    get: ({ state }) => state,
+    get: ({ state }) => described(state),
   },
 }
 
 export const holder: any = defineEntity('holder', spec)
+
+export const viewed: any = defineEntity('holder', {
+  ...spec,
+  view: (state) => state,
+  on: { ...spec.on, reopen: (self, kind: string) => void (self.state = { ...stateOf(kind), count: -1 }) },
+})
 
 /** Makes the change that the state's `next` names. */
 export const upgraded: any = defineEntity('holder', {
@@ -127,4 +179,33 @@ export const upgraded: any = defineEntity('holder', {
 export const planned: any = defineEntity('holder', {
   ...spec,
   on: { ...spec.on, plan: ({ state }, name: string) => void (state.next = name) },
+})
+
+/** Its handler `change` makes the change directly, and the others make it in an event. */
+export const logged: any = defineEntity('logged', {
+  state: () => ({}) as any,
+  events: {
+    opened: (_, kind: string) => stateOf(kind),
+    counted: (state) => void state.count++,
+    changed: (state, name: string) => void changes[name].make(state),
+    replaced(state, name: string) {
+      const next = { ...state }
+      changes[name].make(next)
+      return next
+    },
+  },
+  on: {
+    open: (self, kind: string) => self.persist('opened', kind),
+    change(self, { name, events }) {
+      const { state } = self
+      for (let at = 0; at < events; at++) void self.persist('counted')
+      if (name !== undefined) changes[name].make(state)
+      if (events > 0) void self.persist('counted')
+    },
+    apply: (self, name: string) => self.persistAll([['counted'], ['changed', name]]),
+    replace: (self, name: string) => self.persistAll([['counted'], ['replaced', name]]),
+    readAndApply: (self, name: string) =>
+      self.state.count >= 0 && self.persistAll([['counted'], ['changed', name]]),
+    get: ({ state }) => described(state),
+  },
 })

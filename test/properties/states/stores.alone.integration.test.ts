@@ -4,7 +4,7 @@ import { startNode } from '../../../index.ts'
 import { temporaryFolder } from '../../actors/ledger/support.ts'
 import { secret } from '../../node/stores/postgres/servers.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
-import { compareChanges } from './verdicts.ts'
+import { compareChanges, compareEvents, compareUpgrades } from './verdicts.ts'
 
 test.for(['a disk', 'PostgreSQL'])('on %s', async (where, { skip }) => {
   skip(where === 'PostgreSQL' && postgresBin() === undefined)
@@ -19,5 +19,6 @@ test.for(['a disk', 'PostgreSQL'])('on %s', async (where, { skip }) => {
     },
     [Symbol.asyncDispose]: async () => await node?.stop(),
   }
-  await compareChanges(store, 7)
+  const every = process.env['TEST_VARIATIONS'] === 'all' ? 1 : 7
+  for (const compare of [compareChanges, compareEvents, compareUpgrades]) await compare(store, every)
 })

@@ -1,6 +1,16 @@
 // Runs each odd change through each path of a store, and compares the stored state with a plain model.
 import { expect } from 'vitest'
-import { changes, changesOf, holder, kinds, planned, stateOf, upgraded } from './odd-changes.ts'
+import {
+  changes,
+  changesOf,
+  described,
+  holder,
+  kinds,
+  logged,
+  planned,
+  stateOf,
+  upgraded,
+} from './odd-changes.ts'
 
 /** `restart` ends the last node, and returns one with the same records. */
 export interface Store {
@@ -12,7 +22,7 @@ const paths = {
   transaction: (node, ref, name) =>
     node.transact([node.entity(holder, 'a decider'), ref], async (_, own) => {
       await own.ask('change', name)
-      await own.ask('get')
+      await own.ask('plain')
     }),
 }
 
@@ -43,11 +53,35 @@ export async function compareChanges(store: Store, every = 1): Promise<void> {
     model.count = place === undefined ? 2 : 1
     if (place === undefined) make(model)
     models.set(key, model)
-    expect(await ref.ask('show'), key).toStrictEqual(model)
+    expect(await ref.ask('show'), key).toStrictEqual(described(model).state)
+    expect(await ref.ask('get'), key).toStrictEqual(described(model))
   }
   node = await store.restart()
   for (const [key, model] of models)
-    expect(await node.entity(holder, key).ask('get'), key).toStrictEqual(model)
+    expect(await node.entity(holder, key).ask('get'), key).toStrictEqual(described(model))
+}
+
+/** An event that leaves what no snapshot could store fails its own message. */
+export async function compareEvents(store: Store, every = 1): Promise<void> {
+  let node = await store.restart()
+  const models = new Map<string, unknown>()
+  for (const { kind, name, way, key } of casesOf(every, ['apply', 'replace', 'readAndApply'])) {
+    const [ref, model, { make, place }] = [node.entity(logged, key), stateOf(kind), changes[name]]
+    await ref.ask('open', kind)
+    if (place === undefined) {
+      await ref.ask(way, name)
+      model.count++
+      make(model)
+    } else {
+      const refusal = { code: 'payload-unencodable', message: expect.stringContaining(place) }
+      await expect(ref.ask(way, name), key).rejects.toMatchObject(refusal)
+    }
+    models.set(key, model)
+    expect(await ref.ask('get'), key).toStrictEqual(described(model))
+  }
+  node = await store.restart()
+  for (const [key, model] of models)
+    expect(await node.entity(logged, key).ask('get'), key).toStrictEqual(described(model))
 }
 
 /** An upgrade that gives what cannot be stored leaves the entity's records to the next release. */
@@ -66,11 +100,16 @@ export async function compareUpgrades(store: Store, every = 1): Promise<void> {
     if (changes[name].place === undefined) {
       changes[name].make(model)
       await ref.ask('count')
-      expect(await ref.ask('get'), key).toStrictEqual(model)
-    } else for (const _ of [1, 2]) await expect(ref.ask('count'), key).rejects.toThrow(changes[name].place)
+      expect(await ref.ask('get'), key).toStrictEqual(described(model))
+    } else {
+      const refusal = { code: 'upgrade-failed', message: expect.stringContaining(changes[name].place) }
+      for (const _ of [1, 2]) await expect(ref.ask('count'), key).rejects.toMatchObject(refusal)
+    }
   }
   node = await store.restart()
   for (const { kind, name, key } of cases)
     if (changes[name].place !== undefined)
-      expect(await node.entity(planned, key).ask('get'), key).toStrictEqual({ ...stateOf(kind), next: name })
+      expect(await node.entity(planned, key).ask('get'), key).toStrictEqual(
+        described({ ...stateOf(kind), next: name }),
+      )
 }

@@ -6,6 +6,8 @@ import { isRef } from '../../../../runtime/messaging/ref.ts'
 import { toExactJson } from '../../../../transports/codec/exact-json.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { option, text } from '../../framework/parameters.ts'
+import { marksOf } from './state-marks.ts'
+import type { StateMarks } from './state-marks.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Command } from '../../framework/define.ts'
 import type { EntityChange } from '../../../features/changes/entity-changes.ts'
@@ -68,7 +70,7 @@ export function exportedLine({ entityManager }: CommandNode, type: string, entit
   }
 }
 
-interface StateLine {
+interface StateLine extends StateMarks {
   readonly key: string
   readonly version?: number | undefined
   readonly state: unknown
@@ -84,6 +86,7 @@ function lineOf(definition: ActorDefinition | undefined, { key, version, state }
     ...(version !== undefined && { version }),
     state: toExactJson(state, isRef),
     ...(removed.length > 0 && { removed }),
+    ...marksOf(state),
   }
 }
 

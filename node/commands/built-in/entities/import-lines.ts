@@ -9,7 +9,7 @@ import { Fault } from '../../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { describeThrown } from '../../../../runtime/faults/thrown.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import { isPlainObject } from '../../../../runtime/base/predicates.ts'
+import { isDictionary, isPlainObject } from '../../../../runtime/base/predicates.ts'
 import { tablesOf } from '../../../../runtime/definitions/sql-tables.ts'
 import { fromExactJson } from '../../../../transports/codec/exact-json.ts'
 import { encodeFields, indexFieldsMax } from '../../../features/queries/index.ts'
@@ -17,6 +17,7 @@ import { cellsOf } from '../../../features/sql/rows.ts'
 import { storedEntity } from '../../../journal/walk.ts'
 import { durableDelayMsMax, durableTimersMax } from '../../../../runtime/durable/timers/durable-timer.ts'
 import { reservedKindOf } from '../../../../runtime/durable/timers/internal-kinds.ts'
+import { applyMarks } from './state-marks.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
@@ -69,6 +70,8 @@ export class ImportLines {
       removed = [],
       timers = [],
       erasedAtMs,
+      withoutPrototype,
+      same,
       ...others
     } = given
     const [other] = Object.keys(others)
@@ -85,12 +88,13 @@ export class ImportLines {
     const path = entityPath(definition, key)
     const entity = storedEntity(definition, path)
     const written = fromExactJson(state, (to) => refAt(this.#host, to))
+    applyMarks(written, { withoutPrototype, same })
     const initial = entity.fresh()
     // The lines of `export` have a version, and may lack a field that a later release has added.
     if (!('version' in given)) checkSpelling(written, initial, definition.spec.columns)
     const data = currentState(entity, { version, data: written, removed: removed.map(String) })
     if (isPlainObject(initial)) {
-      if (!isPlainObject(data)) throw new TypeError('"state" is not an object')
+      if (!isDictionary(data)) throw new TypeError('"state" is not an object')
       checkCollections(data, initial, definition.spec.columns)
       // A handler may have stored another kind, so a line of `export` is taken as it is.
       if (!('version' in given)) checkKinds(data, initial, '', definition.spec.columns)
