@@ -12,12 +12,29 @@ import { withErrand } from '../../runtime/cell/context.ts'
 import type { ActorDefinition } from '../../runtime/definitions/definition.ts'
 import type { App } from './app.ts'
 import type { AppContext } from './app-context.ts'
+import type { AppNode } from './app-node.ts'
 import type { CronOrigin } from '../features/patterns/cron.ts'
 import type { Errand } from '../../runtime/cell/context.ts'
 
 /** While another node still declares a schedule, or cannot be asked. */
 const recheckMs = 30_000
-const peerMethod = 'declared-schedules'
+
+/** Whether an app declares a schedule on another node. This node need not run that app. @throws {Fault} a node cannot be asked */
+export async function isDeclaredElsewhere(node: AppNode, app: string, path: string): Promise<boolean> {
+  const peers = node.cluster?.trustedPeers
+  if (peers === undefined) return false
+  const answers = await Promise.allSettled(
+    peers.names.map((name) => peers.call<boolean>(name, peerMethodOf(app), path)),
+  )
+  if (answers.some((one) => one.status === 'fulfilled' && one.value)) return true
+  // A node that does not run the app declares nothing.
+  for (const one of answers) if (one.status === 'rejected' && isOutage(one.reason)) throw one.reason
+  return false
+}
+
+function peerMethodOf(app: string): string {
+  return `${app}:declares-schedule`
+}
 
 export class AppSchedules {
   /** The schedules that `start` has set in an earlier release, and not in this one. */
@@ -32,6 +49,10 @@ export class AppSchedules {
     this.#app = app
     this.#context = context
     this.#types = app.entities.map(({ definition }) => compiled(definition)).filter(isCron)
+  }
+
+  declares(path: string): boolean {
+    return this.#own.get(path) === 'declared'
   }
 
   /** Runs the app's `start`, and notes the schedules that it sets. @throws {Fault} `app-invalid` `cron-invalid` */
@@ -79,8 +100,9 @@ export class AppSchedules {
       this.#own.set(path, 'declared')
       return { path, job }
     })
-    if (this.#types.length > 0)
-      this.#context.peers.provide(peerMethod, () => declared.map(({ path }) => path))
+    this.#context.node.cluster?.trustedPeers.provide(peerMethodOf(name), (path: string) =>
+      this.declares(path),
+    )
     if (!this.#context.node.isHoldingWork)
       await Promise.all(declared.map(({ path, job }) => this.#ask(path, 'schedule', job)))
   }
@@ -97,14 +119,16 @@ export class AppSchedules {
         )
     this.leftOver = leftOver
     const undeclared = await this.#othersSetBy('declared')
-    if (undeclared.length === 0) return true
-    const elsewhere = await this.#declaredElsewhere()
-    const ended = undeclared.filter((path) => !elsewhere.includes(path))
-    for (const path of ended) {
+    let isDone = true
+    for (const path of undeclared) {
+      if (await isDeclaredElsewhere(this.#context.node, this.#app.name, path)) {
+        isDone = false
+        continue
+      }
       await this.#ask(path, 'cancel', undefined)
       log.info(`The schedule "${path}" has ended, because no running release declares it`)
     }
-    return ended.length === undeclared.length
+    return isDone
   }
 
   async #othersSetBy(kind: CronOrigin['kind']): Promise<string[]> {
@@ -115,18 +139,6 @@ export class AppSchedules {
       paths.push(...rows.map(({ key }) => entityPath(type, key)))
     }
     return paths.filter((path) => !this.#own.has(path))
-  }
-
-  /** A node that does not run the app declares nothing. @throws {Fault} a node cannot be asked */
-  async #declaredElsewhere(): Promise<string[]> {
-    const { cluster, peers } = this.#context
-    const lists = cluster.members().map(({ name }) =>
-      peers.call<string[]>(name, peerMethod).catch((error: unknown) => {
-        if (isOutage(error)) throw error
-        return []
-      }),
-    )
-    return (await Promise.all(lists)).flat()
   }
 
   #ask(path: string, name: string, payload: unknown): Promise<unknown> {

@@ -27,7 +27,7 @@ import { isReadOnly } from '../commands/framework/signature.ts'
 import { changeRefused } from '../features/work-hold.ts'
 import type { CommandMetadata } from '../commands/framework/signature.ts'
 import { isCron } from '../features/patterns/cron.ts'
-import { AppSchedules } from './app-schedules.ts'
+import { AppSchedules, isDeclaredElsewhere } from './app-schedules.ts'
 import { CallClaims } from './call-claims.ts'
 import { formatLevels, requireFormatLevel } from '../../runtime/contracts/format-level.ts'
 import { tenantIn, withScope } from '../../runtime/cell/tenants/scope.ts'
@@ -247,6 +247,13 @@ export class Apps {
       logOf(this.#node, 'apps').warn(`The setting "${name}" has no effect: ${problem}`)
   }
 
+  /** On this node or on another. @throws {Fault} a node cannot be asked @internal */
+  async declaresSchedule(app: string, path: string): Promise<boolean> {
+    return (
+      this.#schedules.get(app)?.declares(path) === true || (await isDeclaredElsewhere(this.#node, app, path))
+    )
+  }
+
   /** The paths of the schedules that an app's `start` has set in an earlier release, and no longer sets. @internal */
   leftOverSchedules(): string[] {
     return [...this.#schedules.values()].flatMap(({ leftOver }) => leftOver)
@@ -457,7 +464,8 @@ export class Apps {
             key === undefined || this.#node.formatLevel < formatLevels.keyedCalls
               ? undefined
               : new CallClaims(this.#node, { command: command.name, caller: caller.id, key, input })
-          return runAsCaller(call, { isStream: command.answers === 'stream', claims }, () =>
+          const { clock } = this.#node.runtime.host
+          return runAsCaller(call, { isStream: command.answers === 'stream', claims, clock }, () =>
             runCounted(this.#node.runtime.host, command, input, {
               ...call,
               tenant: tenantIn(call.scope),
@@ -470,6 +478,7 @@ export class Apps {
       })
     const { cluster } = this.#node
     const schedules = new AppSchedules(app, context)
+    this.#schedules.set(name, schedules)
     if (cluster !== undefined) cluster.startingApps++
     try {
       await startRoots(app, context)
@@ -477,6 +486,7 @@ export class Apps {
       if (spec.auth !== undefined) this.access.provider = await spec.auth(context)
     } catch (error) {
       controller.abort()
+      this.#schedules.delete(name)
       for (const command of commands) this.runner.remove(command.name)
       throw Fault.wrap(error, 'start-failed', `Cannot start the app "${name}"`)
     } finally {
@@ -491,7 +501,6 @@ export class Apps {
       controller.signal.addEventListener('abort', remove)
     }
     this.#running.set(name, { spec, context, controller })
-    this.#schedules.set(name, schedules)
     void schedules.reconcile()
     this.rules.push(...app.rules)
     // The node was stopped while this app was starting.

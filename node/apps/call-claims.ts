@@ -39,12 +39,15 @@ export class CallClaims implements KeyedCall {
   readonly #request: KeyedRequest
   readonly #attempt: string
   /** `KIND TARGET` of each stored claim so far, both as digests. */
-  readonly #stored: string[] = []
+  readonly #stored = new Set<string>()
+  /** The places that this attempt has read or written. */
+  #places = 0
   /** Those that this attempt has made or repeated. */
   readonly #own = new Set<string>()
   /** This attempt has added a claim, so there are no further ones to read. */
   #isAtEnd = false
   #isRepeat = false
+  #hasReturned = false
   /** How often this attempt has made each claim's change. */
   readonly #counts = new Map<string, number>()
   /** The place for each change's refusal, and the refusal that an earlier attempt has stored there. */
@@ -63,6 +66,8 @@ export class CallClaims implements KeyedCall {
   }
 
   before(change: KeyedChange | undefined): Promise<void> | undefined {
+    // Work that the command has left behind may outlive an outage, so one failed claim does not fail its later messages.
+    if (this.#hasReturned) this.#last = this.#last?.catch(() => undefined)
     if (change === undefined) return this.#last?.then(() => undefined)
     const types = change.paths.map((path) => path.split('/', 1).join(''))
     const claim = `${digestOf(`${types.join()} ${change.name}`)} ${digestOf(change.paths.join())}`
@@ -96,25 +101,28 @@ export class CallClaims implements KeyedCall {
     }
   }
 
-  /** @throws {Fault} `key-reused` */
+  /** Call when `run` has returned. @throws {Fault} `key-reused` */
   async settled(): Promise<void> {
+    this.#hasReturned = true
     await this.#last
   }
 
   /** At the end of the stored claims, the next claim need not wait for this one's `write`, so they share a sync. */
   async #claim(claim: string, target: string): Promise<{ readonly write?: Promise<void> }> {
     const refusal = (): Fault => this.#reused(`it went to another entity than "${target}"`)
-    if (this.#isAtEnd && !this.#stored.includes(claim) && this.#mayAdd) {
+    if (this.#isAtEnd && !this.#stored.has(claim) && this.#mayAdd) {
       this.#own.add(claim)
-      const write = this.#ask(this.#stored.push(claim), claim, refusal).then((stored) => {
+      this.#stored.add(claim)
+      const write = this.#ask(++this.#places, claim, refusal).then((stored) => {
         // Another attempt runs at the same time.
         if (stored.claim !== claim) throw refusal()
       })
       return { write }
     }
-    while (!this.#stored.includes(claim)) {
-      const stored = await this.#ask(this.#stored.length + 1, this.#mayAdd ? claim : undefined, refusal)
-      this.#stored.push(stored.claim)
+    while (!this.#stored.has(claim)) {
+      const stored = await this.#ask(this.#places + 1, this.#mayAdd ? claim : undefined, refusal)
+      this.#places++
+      this.#stored.add(stored.claim)
       this.#isAtEnd = stored.isNew
       this.#isRepeat ||= !stored.isNew
     }
@@ -123,7 +131,7 @@ export class CallClaims implements KeyedCall {
   }
 
   get #mayAdd(): boolean {
-    return this.#own.size === this.#stored.length
+    return this.#own.size === this.#stored.size
   }
 
   /** @param claim is stored if the place has none; without it, such a place is refused */

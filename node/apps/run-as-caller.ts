@@ -1,12 +1,20 @@
 // Makes the messages that an app's command sends carry the command's caller and its request's trace.
 import { contextErrand, withErrand } from '../../runtime/cell/context.ts'
 import { derivedKeys } from '../../runtime/durable/keys/derived-keys.ts'
+import { keepKeysMsDefault } from '../../runtime/durable/keys/key-lookup.ts'
 import { system } from '../commands/framework/access.ts'
 import { withScope } from '../../runtime/cell/tenants/scope.ts'
-import type { Errand } from '../../runtime/cell/context.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Errand, RepeatedWork } from '../../runtime/cell/context.ts'
 import type { Caller } from '../commands/framework/access.ts'
 import type { CallClaims } from './call-claims.ts'
 import type { Scope } from '../../runtime/cell/tenants/scope.ts'
+
+interface RunOptions {
+  readonly isStream: boolean
+  readonly claims: CallClaims | undefined
+  readonly clock: Clock
+}
 
 export async function runAsCaller(
   {
@@ -18,22 +26,34 @@ export async function runAsCaller(
     readonly idempotencyKey?: string | undefined
     readonly scope?: Scope | undefined
   },
-  { isStream, claims }: { readonly isStream: boolean; readonly claims?: CallClaims | undefined },
+  { isStream, claims, clock }: RunOptions,
   run: () => unknown,
 ): Promise<unknown> {
-  const { traceparent, tracestate, baggage } = contextErrand()?.metadata ?? {}
+  const outer = contextErrand()
+  const { traceparent, tracestate, baggage } = outer?.metadata ?? {}
   const trace =
     traceparent === undefined
       ? undefined
       : { traceparent, ...(tracestate && { tracestate }), ...(baggage && { baggage }) }
+  // A command that another one calls is repeated with it.
+  let work: RepeatedWork | undefined =
+    idempotencyKey === undefined ? outer : { nextKey: derivedKeys(idempotencyKey), keyedCall: claims }
+  // Work that `run` has not awaited is repeated too. A connection that it has opened stops paying for keys once they expire.
+  const keysEndMs = clock.now() + keepKeysMsDefault
+  const keys = (): RepeatedWork | undefined => (work &&= clock.now() < keysEndMs ? work : undefined)
+  const isSystem = caller.id === system.id && caller.kind === 'system'
   const errand: Errand = {
-    metadata: caller.id === system.id && caller.kind === 'system' ? trace : { caller: caller.id, ...trace },
+    metadata: isSystem ? trace : { caller: caller.id, ...trace },
     idempotencyKey,
-    // A command that another one calls is repeated with it.
-    nextKey: idempotencyKey === undefined ? contextErrand()?.nextKey : derivedKeys(idempotencyKey),
-    keyedCall: idempotencyKey === undefined ? contextErrand()?.keyedCall : claims,
+    keyCaller: isSystem ? undefined : caller.id,
+    get nextKey() {
+      return keys()?.nextKey
+    },
+    get keyedCall() {
+      return keys()?.keyedCall
+    },
   }
-  const within = <T>(work: () => T): T => withScope(scope, () => withErrand(errand, work))
+  const within = <T>(part: () => T): T => withScope(scope, () => withErrand(errand, part))
   if (isStream) return readWithin(errand, within, (await within(run)) as AsyncIterable<unknown>)
   try {
     const result = await within(run)
@@ -41,7 +61,7 @@ export async function runAsCaller(
     if (claims !== undefined) await claims.settled()
     return result
   } finally {
-    errand.metadata = errand.nextKey = errand.keyedCall = undefined
+    errand.metadata = undefined
   }
 }
 
@@ -60,6 +80,6 @@ async function* readWithin(
     }
   } finally {
     await within(() => iterator.return?.())
-    errand.metadata = errand.nextKey = errand.keyedCall = undefined
+    errand.metadata = undefined
   }
 }

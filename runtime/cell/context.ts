@@ -8,8 +8,23 @@ import type { Envelope } from '../protocol/envelope.ts'
 /** Returns the idempotency key of the next message of this name to this receiver. Each attempt gets the same keys. */
 export type NextKey = (path: string, name: string) => string
 
+/** Set while a command runs whose request has a key, and within a workflow step. Both may run again. */
+export interface RepeatedWork {
+  readonly nextKey?: NextKey | undefined
+  readonly keyedCall?: KeyedCall | undefined
+  /** The caller to whom a command's keys belong. Work that the command leaves behind keeps only this of its metadata. */
+  readonly keyCaller?: string | undefined
+  /** A step releases such a key at its end. Until then, the key does not expire. */
+  readonly keyUsed?: (
+    path: string,
+    once: { readonly key: string; readonly name: string; readonly caller: string },
+  ) => void
+  /** Reports that a message of a step has changed an entity, or may have. */
+  readonly acted?: () => void
+}
+
 /** The actor or workflow run that answers for the promises and callbacks that its code leaves behind. */
-export interface Owner {
+export interface Owner extends RepeatedWork {
   readonly path: string
   /** Set for a workflow's run. */
   readonly tenant?: string
@@ -19,12 +34,6 @@ export interface Owner {
   usedFlow?(call: string): void
   /** The name of that step. */
   readonly step?: string
-  /** Set within a workflow step. */
-  readonly nextKey?: NextKey
-  /** Set within a workflow step, which releases such a key at its end. Until then, the key does not expire. */
-  keyUsed?(path: string, once: { readonly key: string; readonly name: string; readonly caller: string }): void
-  /** Set within a workflow step: reports that a message of it has changed an entity, or may have. */
-  readonly acted?: () => void
   /** Set for the body of a workflow, which must do the same at each replay. */
   readonly isReplayed?: boolean
   /** The clock of an actor's thread, from which a simulation supplies dates and timers. */
@@ -35,7 +44,7 @@ export interface Owner {
   threw?(error: unknown): boolean
 }
 
-/** Keeps the repeat of a command from changing other entities than its earlier attempts have. */
+/** Keeps the repeat of a command or a step from changing other entities than its earlier attempts have. */
 export interface KeyedCall {
   /**
    * @param change the entities and the message, if that can change them
@@ -43,7 +52,7 @@ export interface KeyedCall {
    */
   before(change: KeyedChange | undefined): Promise<void> | undefined
   /** Call after `before`. Makes the change, unless an earlier attempt has gone on after its refusal, which is then thrown. */
-  make<T>(change: KeyedChange, send: () => Promise<T>): Promise<T>
+  make?<T>(change: KeyedChange, send: () => Promise<T>): Promise<T>
 }
 
 export interface KeyedChange {
@@ -52,15 +61,12 @@ export interface KeyedChange {
 }
 
 /** Work outside any actor that is done for somebody, such as a command. */
-export interface Errand {
+export interface Errand extends RepeatedWork {
   /** Cleared at the end, so that a timer or connection that the work leaves behind does not act in that name. */
   metadata: Metadata | undefined
   /** The key of a command's request, and the entities of its transactions with that key. */
   readonly idempotencyKey?: string | undefined
   keyedEntities?: Set<string>
-  /** Set while a command runs whose request has a key. */
-  nextKey?: NextKey | undefined
-  keyedCall?: KeyedCall | undefined
   /** Set while an app starts. */
   onAsk?: ((path: string, name: string) => void) | undefined
   /** Set while it may not send anything. Returns what to throw. */

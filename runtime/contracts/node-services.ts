@@ -36,6 +36,8 @@ export type NodeRequest =
   | { readonly type: 'lacks-type'; readonly path: string }
   /** Answers whether the erasure of this tenant has begun. */
   | { readonly type: 'tenant-erased'; readonly tenant: string }
+  /** Answers whether that app declares the schedule on some running node. */
+  | { readonly type: 'is-declared'; readonly app: string; readonly path: string }
   | { readonly type: 'members'; readonly group: string }
   | {
       readonly type: 'subscribe'

@@ -107,6 +107,8 @@ export interface AskOptions extends DeadlineOptions, MessageOptions {
   readonly retryKey?: string | undefined
   /** That key does not expire until it is released. @internal */
   readonly keepsRetryKey?: boolean | undefined
+  /** See `CallHeader`. @internal */
+  readonly keyCaller?: string | undefined
   /** See `OnceMessage`. @internal */
   readonly reportsNoChange?: boolean | undefined
   /** Runs as the reply is given, before a later message can change the state in it. May throw a Fault. @internal */

@@ -48,6 +48,7 @@ export function refuseRecreation({ definition, path }: Cell, { name, call, origi
   const isUnmarked =
     origin?.isAsk === false &&
     origin.receipt !== undefined &&
+    origin.receipt.isOptional !== true &&
     parseCall(call?.wrapper.payload)?.isCreation !== true
   if (isUnmarked || call?.metadata?.[recreationMetadata] !== undefined) return
   throw new Fault('entity-exists', `Cannot create "${path}" with "${name}": it already exists`, {

@@ -86,7 +86,10 @@ export function dispatchSystemMessage(
       }
       if (envelope.payload === 'exists' && cell.atomic?.isMissing === true)
         envelope.origin?.refuse(entityUnknown(cell))
-      else envelope.origin?.settle(undefined)
+      else
+        envelope.origin?.settle(
+          envelope.payload === 'has-data' ? durable?.stored.log.willHaveData : undefined,
+        )
       return 'taken'
     case arrivedName:
       durable?.outbox.write()

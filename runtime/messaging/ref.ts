@@ -19,6 +19,8 @@ import { NEVER_EXISTED } from '../protocol/exit.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { observation, untraced } from '../cell/observer.ts'
 import { makeOffer } from './offer.ts'
+import { keyedSend, repeatedWork } from './keyed-send.ts'
+import { formatLevels } from '../contracts/format-level.ts'
 import { freezeDeep } from '../protocol/payload.ts'
 import { gateOf } from './gate-of.ts'
 import { isKey, keyCharactersMax, onceName } from '../protocol/system-messages.ts'
@@ -52,13 +54,10 @@ import type {
   StreamOptions,
   TellOptions,
 } from '../definitions/actor.ts'
-import type { NextKey } from '../cell/context.ts'
+import type { KeyedSend, KeyHeader } from './keyed-send.ts'
 import type { Host } from '../cell/cell.ts'
 import type { Addressable } from '../protocol/envelope.ts'
 import type { Exit } from '../protocol/exit.ts'
-
-/** Nobody waits for the reply, and the message must not expire in a long mailbox. */
-const keyedTellTimeoutMs = 600_000
 
 /** Resolves its path again when the cached cell is gone, so it reaches a successor of the same name. */
 export class LocalRef implements Ref {
@@ -191,12 +190,12 @@ export class LocalRef implements Ref {
       host.tenancy?.check('ask', this.path)
       const timeoutMs = timeoutOf(options)
       payload = this.prepare('ask', name, payload)
-      const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
-      if (keyed !== undefined) return keyed as Promise<never>
+      const once = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
+      if (once !== undefined) return once as Promise<never>
       if (cause === undefined) contextErrand()?.onAsk?.(this.path, name)
-      const nextKey = contextKeys(cause)
-      if (nextKey !== undefined)
-        return this.#askKeyed({ name, payload }, timeoutMs, cause, { ...options, nextKey }) as Promise<never>
+      const keyed = repeatedWork(cause) && keyedSend(host, { path: this.path, name }, cause, options)
+      if (keyed !== undefined)
+        return this.#askKeyed({ name, payload }, timeoutMs, cause, { ...options, keyed }) as Promise<never>
       // The caller's typed ref determines the reply type.
       if (options === undefined && inheritedMetadata(cause) === undefined)
         return this.#startAsk(name, payload, timeoutMs, cause).promise as Promise<never>
@@ -211,56 +210,56 @@ export class LocalRef implements Ref {
     message: Message,
     timeoutMs: number,
     cause: Envelope | undefined,
-    { nextKey, ...given }: AskOptions & { readonly nextKey: NextKey },
+    { keyed, ...given }: AskOptions & { readonly keyed: KeyedSend },
   ): Promise<unknown> {
-    const [{ path }, { name }] = [this, message]
-    const type = this.#host.services?.findEntityType(path)
-    const mayChange = type?.isDurable === true && type.on.handlers.get(name)?.isReadOnly !== true
-    let options: AskOptions = given
-    if ((given.idempotencyKey ?? given.retryKey) === undefined) {
-      const key = nextKey(path, name)
-      const keyUsed = cause !== undefined && mayChange && type.isAtomic ? contextOwner()?.keyUsed : undefined
-      keyUsed?.(path, { key, name, caller: headerFor(cause, given).metadata?.['caller'] ?? '' })
-      options = { ...given, retryKey: key, keepsRetryKey: keyUsed !== undefined }
-    }
-    const acted =
-      cause !== undefined && mayChange && given.reportsNoChange !== true ? contextOwner()?.acted : undefined
-    if (acted !== undefined)
-      return reportingEffect(this.#askWithOptions(message, timeoutMs, cause, options), acted)
-    const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
-    const change = { paths: [path], name }
-    const claim = keyedCall?.before(mayChange ? change : undefined)
-    if (keyedCall === undefined || claim === undefined)
-      return this.#askWithOptions(message, timeoutMs, cause, options)
-    // The sender may change the payload meanwhile.
-    const copy = { name, payload: copyData(message.payload) }
-    return claim.then(() =>
-      keyedCall.make(change, () => this.#askWithOptions(copy, timeoutMs, cause, options)),
+    const { claim, acted } = keyed
+    // The sender may change the payload while the claim is stored.
+    const own = claim === undefined ? message : { name: message.name, payload: copyData(message.payload) }
+    const send = (): Promise<unknown> =>
+      this.#askWithOptions(own, timeoutMs, cause, { ...given, ...keyed.key })
+    const reply = claim === undefined ? send() : claim.then(() => keyed.request(send))
+    return acted === undefined || given.reportsNoChange === true ? reply : reportingEffect(reply, acted)
+  }
+
+  /** A node of format level 10 would drop a tell or an offer that has a key. */
+  get #takesOneWayKeys(): boolean {
+    const host = this.#host
+    return (
+      host.formatLevel() >= formatLevels.keyedCalls &&
+      host.services?.findEntityType(this.path)?.isDurable === true
     )
   }
 
-  /** A repeated command or step must not tell an entity again, so its tell travels as an ask with a key. */
+  #keyedOneWay(name: string, cause: Envelope | undefined, options?: MessageOptions): KeyedSend | undefined {
+    if (repeatedWork(cause) === undefined || !this.#takesOneWayKeys) return undefined
+    const keyed = keyedSend(this.#host, { path: this.path, name }, cause, options)
+    // The step does not wait for the outcome.
+    keyed?.acted?.()
+    return keyed
+  }
+
+  /** A repeated command or step must not tell an entity again. @returns false if the tell needs no key */
   #tellKeyed(
     name: string,
     given: unknown,
     cause: Envelope | undefined,
     options: TellOptions | undefined,
   ): boolean {
-    const nextKey = options?.reliable === true ? undefined : contextKeys(cause)
-    if (nextKey === undefined || this.#host.services?.findEntityType(this.path)?.isAtomic !== true)
+    if (options?.reliable === true || repeatedWork(cause) === undefined || !this.#takesOneWayKeys)
       return false
-    const message = { name, payload: this.prepare('tell', name, given) }
-    const { metadata, isExternal } = options ?? {}
-    // The step does not wait for the outcome.
-    if (cause !== undefined) contextOwner()?.acted?.()
-    this.#askKeyed(message, keyedTellTimeoutMs, cause, { metadata, isExternal, nextKey }).catch(
-      (error: unknown) =>
-        this.#host.events.log(
-          'warn',
-          { path: this.path },
-          `The tell "${name}" has failed: ${describeThrown(error).message}`,
-        ),
-    )
+    const payload = this.prepare('tell', name, given)
+    const keyed = this.#keyedOneWay(name, cause, options)
+    if (keyed === undefined) return false
+    const header = { ...headerFor(cause, options), ...keyed.key }
+    const { claim } = keyed
+    const message = withHeader({ name, payload: claim === undefined ? payload : copyData(payload) }, header)
+    const send = (): void => this.#tellWrapped(message, cause, undefined)
+    if (claim === undefined) send()
+    else
+      claim.then(send).catch((error: unknown) => {
+        const text = `The tell "${name}" has failed: ${describeThrown(error).message}`
+        this.#host.events.log('warn', { path: this.path }, text)
+      })
     return true
   }
 
@@ -274,7 +273,10 @@ export class LocalRef implements Ref {
     const host = this.#host
     host.tenancy?.check('stream from', this.path)
     payload = this.prepare('stream', name, payload)
-    const header = headerFor(host.current ?? contextMessage(), options)
+    const cause = host.current ?? contextMessage()
+    const header = headerFor(cause, options)
+    // An entity's stream only reads, so it needs no key. It must still follow the messages that wait for a claim.
+    const claim = repeatedWork(cause)?.keyedCall?.before(undefined)
     const message = {
       name,
       payload,
@@ -284,7 +286,8 @@ export class LocalRef implements Ref {
     }
     const operation = new Operation(host.operations, this.#localCell ?? this.remoteAddress, name)
     const limits = { timeoutMs: timeoutOf(options), signal: options?.signal, operation }
-    return readStream(this, message, limits, (path) => refAt(host, path)) as AsyncGenerator<never, void>
+    const items = readStream(this, message, limits, (path) => refAt(host, path))
+    return (claim === undefined ? items : streamAfter(claim, items)) as AsyncGenerator<never, void>
   }
 
   async offer(message: string, data?: unknown, options?: OfferOptions): Promise<void> {
@@ -294,21 +297,34 @@ export class LocalRef implements Ref {
     const timeoutMs = timeoutOf(options)
     data = this.prepare('offer', message, data)
     const cause = host.current ?? contextMessage()
-    const sender = cause?.to
     const gate = gateOf(cause)?.forRequest(`offer "${this.path}" "${message}"`)
-    const { name, payload } = withHeader(
-      { name: message, payload: gate === undefined ? data : gate.copy(data) },
-      headerFor(cause, options),
-    )
-    if (gate !== undefined) await gate.opened()
-    const { cell } = this
+    const header = headerFor(cause, options)
+    const { key, claim } = this.#keyedOneWay(message, cause, options) ?? {}
+    if (gate !== undefined) data = gate.copy(data)
+    else if (claim !== undefined) data = copyData(data)
+    const given = { name: message, payload: data }
+    const send = async (own: KeyHeader | undefined): Promise<void> => {
+      if (claim !== undefined) await claim
+      if (gate !== undefined) await gate.opened()
+      await this.#offer(withHeader(given, Object.assign(header, own)), cause?.to, timeoutMs)
+    }
+    const once =
+      cause?.origin?.receipt !== undefined && this.#takesOneWayKeys
+        ? this.#once(given, cause, options, (retryKey) => send({ retryKey }))
+        : undefined
+    await (once ?? send(key))
+  }
+
+  async #offer(message: Message, sender: Addressable | undefined, timeoutMs: number): Promise<void> {
+    const [host, { cell }, { name, payload }] = [this.#host, this, message]
     if (cell === undefined) {
       const envelope = new Envelope(this.remoteAddress, name, payload, addressOf(sender), undefined)
       if (host.remoting === undefined) await activateAndOffer(host, this.remoteAddress, envelope, timeoutMs)
       else await host.remoting.offer(this.remoteAddress, envelope, timeoutMs)
       return
     }
-    if ((cell.flags & closed) !== 0) throw deadLetterFault({ to: this, name: message }, 'actor-stopped')
+    if ((cell.flags & closed) !== 0)
+      throw deadLetterFault({ to: this, name: messageName(message) }, 'actor-stopped')
     await makeOffer(cell, new Envelope(cell, name, payload, sender, undefined), timeoutMs)
   }
 
@@ -401,15 +417,25 @@ export class LocalRef implements Ref {
     return gate !== undefined
   }
 
+  /** Gives a key to the ask or offer of a handler that may run again. Undefined, without a send, for any other. */
+  #once(
+    message: Message,
+    cause: Envelope,
+    options: Pick<AskOptions, 'metadata' | 'idempotencyKey'> | undefined,
+    send: (retryKey: string) => Promise<unknown>,
+  ): Promise<unknown> | undefined {
+    const caller = options?.metadata?.['caller'] ?? cause.call?.metadata?.['caller'] ?? ''
+    const ask = { ...message, path: this.path, caller, hasOwnKey: options?.idempotencyKey !== undefined }
+    return gateOf(cause)?.askOnce?.(ask, send)
+  }
+
   #askOnce(
     message: Message,
     timeoutMs: number,
     cause: Envelope,
     options: AskOptions | undefined,
   ): Promise<unknown> | undefined {
-    const caller = options?.metadata?.['caller'] ?? cause.call?.metadata?.['caller'] ?? ''
-    const ask = { ...message, path: this.path, caller, hasOwnKey: options?.idempotencyKey !== undefined }
-    return gateOf(cause)?.askOnce?.(ask, (retryKey) =>
+    return this.#once(message, cause, options, (retryKey) =>
       this.#askWithOptions(message, timeoutMs, cause, { ...options, retryKey }),
     )
   }
@@ -437,6 +463,7 @@ export class LocalRef implements Ref {
       headerFor(cause, options),
       retryKey !== undefined && { retryKey },
       options?.keepsRetryKey === true && { keepsRetryKey: true as const },
+      options?.keyCaller !== undefined && { keyCaller: options.keyCaller },
     )
     const signal = options?.signal
     if (signal !== undefined)
@@ -495,13 +522,21 @@ export class LocalRef implements Ref {
     const isCreation =
       options?.reliable === true &&
       this.#host.services?.findEntityType(this.path)?.creates?.has(message) === true
-    const { name, payload } = withHeader(
+    const wrapped = withHeader(
       { name: message, payload: prepared },
       isCreation ? { ...header, isCreation } : header,
     )
-    const cell = this.#cell
-    if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
-    else if (gate !== undefined) {
+    if (options?.reliable === true) this.#tellReliably(wrapped.name, wrapped.payload, cause?.to)
+    else this.#tellWrapped(wrapped, cause, prepared === data ? transfer : undefined)
+  }
+
+  #tellWrapped(
+    { name, payload }: Message,
+    cause: Envelope | undefined,
+    transfer: TellOptions['transfer'],
+  ): void {
+    const [cell, gate] = [this.#cell, gateOf(cause)]
+    if (gate !== undefined) {
       const copy = gate.copy(payload)
       gate.hold(
         (fault) => {
@@ -511,7 +546,7 @@ export class LocalRef implements Ref {
       )
     } else if (cell !== undefined && (cell.flags & absent) === 0)
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
-    else this.#tellSlowPath(name, payload, cause?.to, prepared === data ? transfer : undefined)
+    else this.#tellSlowPath(name, payload, cause?.to, transfer)
   }
 
   /** Skips the registry lookup while a remote route is cached. */
@@ -635,12 +670,6 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
   )
 }
 
-/** Undefined unless the running code is a command whose call has a key, or a workflow's step. */
-export function contextKeys(cause: Envelope | undefined): NextKey | undefined {
-  if (cause === undefined) return contextErrand()?.nextKey
-  return cause.name === taskName ? contextOwner()?.nextKey : undefined
-}
-
 function headerFor(
   cause: Envelope | undefined,
   options: (MessageOptions & Pick<CallHeader, 'accessCheck' | 'needsSeat' | 'order'>) | undefined,
@@ -665,6 +694,15 @@ export async function reportingEffect<T>(request: Promise<T>, acted: () => void)
     if (Fault.is(error) && error.outcome === 'unknown') acted()
     throw error
   }
+}
+
+function streamAfter<T>(claim: Promise<void>, items: AsyncGenerator<T, void>): AsyncGenerator<T, void> {
+  // The stream may never be read.
+  claim.catch(() => undefined)
+  return (async function* () {
+    await claim
+    yield* items
+  })()
 }
 
 /** An ask that failed before it was sent. */

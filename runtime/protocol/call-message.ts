@@ -75,10 +75,12 @@ export interface CallHeader {
   readonly metadata?: Metadata | undefined
   /** Set if the caller can cancel. */
   readonly id?: string | undefined
-  /** Equal in all attempts of an ask with `retry`. An entity takes it as the idempotency key, and other actors ignore it. */
+  /** Equal in all attempts of an ask with `retry`, or of a command's or a step's message. An entity takes it as the idempotency key, and other actors ignore it. */
   readonly retryKey?: string | undefined
   /** That key does not expire until it is released. */
   readonly keepsRetryKey?: true | undefined
+  /** The caller to whom that key belongs, if the message no longer acts in that name. */
+  readonly keyCaller?: string | undefined
   /** Set on a reliable message that creates its receiver, which refuses it if it exists. */
   readonly isCreation?: true | undefined
   /** Set if the caller reads a stream. */

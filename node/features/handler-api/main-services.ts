@@ -24,7 +24,10 @@ export interface ServedNode extends EventSources {
   readonly definitions: Definitions
   readonly entityManager: EntityManager
   readonly admin: object
-  readonly apps: { readonly tenants: { isErased(tenant: string): Promise<boolean> } | undefined }
+  readonly apps: {
+    readonly tenants: { isErased(tenant: string): Promise<boolean> } | undefined
+    declaresSchedule(app: string, path: string): Promise<boolean>
+  }
   readonly queries: LazyQueries
   readonly listedTypes: ListedTypes | undefined
   registerType(definition: ActorDefinition): void
@@ -95,6 +98,8 @@ export class MainServices implements NodeServices {
         return this.#lacksType(request.path)
       case 'tenant-erased':
         return await node.apps.tenants?.isErased(request.tenant)
+      case 'is-declared':
+        return await node.apps.declaresSchedule(request.app, request.path)
       case 'hung':
         return node.entityManager.hung.report(request.items, request.ended)
       case 'join':

@@ -3,6 +3,7 @@ import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { checkRetry, retryDelayMs } from './retry.ts'
 import { cronInvalid, nextCronTime } from './cron-time.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
+import { callNode } from '../../../runtime/handlers/node-calls.ts'
 import { copyData } from '../../../runtime/base/copy-data.ts'
 import { defineActor } from '../../../runtime/definitions/definition.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
@@ -21,6 +22,9 @@ import type { RetryPolicy } from './retry.ts'
 
 /** How late a cron run may start under `catchUp: 'skip'`. */
 export const cronLateMsMax = 60_000
+
+/** How soon a declared schedule that is due looks again for a release that declares it. */
+const declarationRecheckMs = 30_000
 
 const cronDefinitions = new WeakSet<object>()
 /** The incarnations whose `run` is under way. */
@@ -122,6 +126,11 @@ export function defineCron<P = unknown, N extends string = string>(
       cancel: cancel<P>,
       status: (self: CronSelf<P>) => self.state,
       async due(self: CronSelf<P>) {
+        // Its app may not have started yet. If it has, and no longer declares the schedule, it is about to cancel it.
+        if (self.state.origin?.kind === 'declared' && (await isDeclared(self)) !== true) {
+          self.after(declarationRecheckMs, 'due', undefined, { durable: true })
+          return
+        }
         if (keepsWaiting(self, spec)) return
         running.add(self)
         await runDue(self, spec).finally(() => running.delete(self))
@@ -158,10 +167,24 @@ async function schedule<P>(self: CronSelf<P>, job: CronJob<P>): Promise<CronStat
   const previous = self.state.job
   if (previous?.pattern !== job.pattern || (previous.timeZone ?? 'UTC') !== (job.timeZone ?? 'UTC'))
     setNext(self, nextMs)
+  if (self.state.origin?.kind === 'declared') await confirmDeclaration(self)
   // If the state had the caller's object, a later change of that object would look stored.
   self.state = { ...self.state, job: copyData(job) }
   await self.save()
   return self.state
+}
+
+/** Undefined if a node cannot be asked. */
+async function isDeclared<P>({ state, path, ref }: CronSelf<P>): Promise<boolean | undefined> {
+  const request = { type: 'is-declared', app: state.origin?.app ?? '', path } as const
+  return (await callNode(localRef(ref).host, request).catch(() => undefined)) as boolean | undefined
+}
+
+/** A declared schedule is set again: by its app, which an overdue occurrence may have waited for, or by other code. */
+async function confirmDeclaration<P>(self: CronSelf<P>): Promise<void> {
+  const { origin: _, ...state } = self.state
+  if ((await isDeclared(self)) === false) self.state = state
+  if (state.attempts === 0 && (state.nextMs ?? Infinity) <= self.now()) setNext(self, state.nextMs)
 }
 
 /** An app repeats its schedules at each start, which must not wait for an overdue job. */

@@ -28,7 +28,12 @@ import {
   stepDone,
 } from './faults.ts'
 import { hasEnded, isActive, isOpen, wasNeverDelivered } from './history/history.ts'
-import { hasUnsentReports, nextReportsMs, sendReports } from './children/parent-reports.ts'
+import {
+  addConcernedParents,
+  hasUnsentReports,
+  nextReportsMs,
+  sendReports,
+} from './children/parent-reports.ts'
 import { reopened } from './operator/reopen.ts'
 import { Replayer, alteredAskOf } from './replay/replayer.ts'
 import { RunLog } from './history/run-log.ts'
@@ -97,6 +102,7 @@ export class RunDriver {
     const { log, steps, replayer } = this
     this.#hasContinued = false
     try {
+      steps.claims.record(log)
       await change?.()
       await this.catchUp()
       this.#recordObstacle()
@@ -360,6 +366,7 @@ export class RunDriver {
     if (next.length > 0) return steps.begin(next) || steps.fireDue(next)
     const end = endAfterCompensation(log.history, execution, this.#self.path)
     const { fault } = end
+    if (fault?.code !== 'compensation-failed') addConcernedParents(log)
     log.record('ended', end)
     if (fault?.code === 'compensation-failed') log.afterCommit(() => this.#self.log.error(fault.message))
     return true

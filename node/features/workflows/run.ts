@@ -4,6 +4,7 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { secretId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isAwaitedByOthers, mustJoin, recordLeaving } from './children/waiting-parents.ts'
+import { recordResolvedChild, resolvesChild } from './children/resolved-child.ts'
 import { leavingMetadata } from './children/child.ts'
 import { admissionOf, deliverReports, hasUnsentReports, owesReports } from './children/parent-reports.ts'
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
@@ -243,6 +244,11 @@ export class WorkflowRun {
   }
 
   async childEnded(report: ChildReport): Promise<void> {
+    if (resolvesChild(this.#self.state, report))
+      return await this.advance(() => {
+        recordResolvedChild(this.#driver.log, report)
+        this.#driver.replayer.discard()
+      })
     if (!isActive(this.#self.state)) return
     await this.advance(async () => {
       await this.#driver.catchUp()

@@ -50,17 +50,19 @@ export function receiveIdempotentAsk(
   outer: Envelope,
 ): Envelope | Postponed | 'taken' | 'dropped' {
   const once = parseOnce(outer.payload)
-  const { origin } = outer
+  const isOneWay = once?.isAutomatic === true && outer.origin === undefined
+  const origin = isOneWay ? oneWayOrigin(cell, once.name) : outer.origin
   // A probe may be about a message that this release no longer has, or that none has had.
   if (
     once === undefined ||
-    origin?.isAsk !== true ||
+    origin === undefined ||
+    !(origin.isAsk || isOneWay) ||
     (once.isProbe !== true && cell.behaviour.find(once.name) === undefined)
   ) {
     drop(
       cell,
       once
-        ? new CallEnvelope(new Envelope(cell, once.name, once.payload, outer.from, origin), {
+        ? new CallEnvelope(new Envelope(cell, once.name, once.payload, outer.from, outer.origin), {
             wrapper: outer,
           })
         : outer,
@@ -102,6 +104,17 @@ export function receiveIdempotentAsk(
       return 'taken'
     },
   )
+}
+
+/** Stands for the sender of a tell or an offer, which gets no answer. */
+function oneWayOrigin(cell: Cell, name: string): Origin {
+  return {
+    isAsk: false,
+    wanted: true,
+    cause: undefined,
+    settle: () => undefined,
+    refuse: ({ message }) => cell.host.events.log('warn', cell, `The tell "${name}" has failed: ${message}`),
+  }
 }
 
 /** The entries of the ask's key, followed by the refusal of an earlier attempt. */
@@ -172,7 +185,7 @@ function answerIfKnown(cell: Cell, request: Request, entries: readonly KeyEntry[
 }
 
 class IdempotentAsk implements Origin, Receipt {
-  readonly isAsk = true
+  readonly isAsk: boolean
   /** Retrying is up to the caller. */
   readonly willBeRedelivered = false
   readonly isPoisoned = false
@@ -191,6 +204,7 @@ class IdempotentAsk implements Origin, Receipt {
     this.#cell = cell
     this.#durable = durable
     this.#request = request
+    this.isAsk = request.origin.isAsk
     this.#incarnation = cell.incarnation
     this.#position = request.order && positionOf(cell, request.order)
     this.#expiresMs =
@@ -306,7 +320,8 @@ class IdempotentAsk implements Origin, Receipt {
 
   refuse(fault: Fault): void {
     if (this.#request.order !== undefined && isRetried(fault)) this.#position?.interrupt(this.#request.order)
-    this.#request.origin.refuse(fault)
+    // A tell that fails in its handler is a dead letter.
+    if (this.isAsk) this.#request.origin.refuse(fault)
   }
 
   failed(): void {

@@ -37,11 +37,11 @@ export function keyId(cell: Cell, once: OnceMessage, caller = ''): string {
   return digestOf(JSON.stringify([cell.path, once.caller ?? caller, once.name, once.key]))
 }
 
-/** Turns an ask with `retry` into one with an idempotency key, if it can change an entity. */
+/** Turns a message with a `retryKey` into one with an idempotency key, if it can change an entity. */
 export function withRetryKey({ definition }: Cell, message: CallMessage): Message {
   const { name, payload, retryKey: key, metadata } = message
   if (key === undefined) return message
-  const caller = metadata?.['caller'] ?? ''
+  const caller = metadata?.['caller'] ?? (message.isUntrusted === true ? undefined : message.keyCaller) ?? ''
   if (name === definition.spec.messageWithId && isRecord(payload) && payload['id'] === undefined)
     return { name, payload: { ...payload, id: digestOf(JSON.stringify([caller, key])) } }
   if (!definition.isAtomic || definition.on.handlers.get(name)?.isReadOnly !== false) return message

@@ -11,7 +11,8 @@ import { Operation } from '../../cell/diagnostics/operations.ts'
 import { Fault } from '../../faults/fault.ts'
 import { mergeMetadata, taskName } from '../../protocol/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
-import { contextKeys, isRef, keepsKeys, reportingEffect } from '../../messaging/ref.ts'
+import { repeatedWork } from '../../messaging/keyed-send.ts'
+import { isRef, keepsKeys, reportingEffect } from '../../messaging/ref.ts'
 import { retryKeySuffix, retryOn } from '../../messaging/retry.ts'
 import { gateOf } from '../../messaging/gate-of.ts'
 import { isKey, keyCharactersMax } from '../../protocol/system-messages.ts'
@@ -50,13 +51,13 @@ async function transact(
   const { retry, idempotencyKey } = options
   const paths = refs.map(({ path }) => path).toSorted()
   const decider = paths[0] ?? ''
-  const derived = idempotencyKey === undefined ? contextKeys(cause)?.(decider, stepName) : undefined
+  const { nextKey, keyUsed, keyedCall, acted } = repeatedWork(cause) ?? {}
+  const derived = idempotencyKey === undefined ? nextKey?.(decider, stepName) : undefined
   const key =
     idempotencyKey ??
     derived ??
     (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
   const caller = options.metadata?.['caller'] ?? ''
-  const { keyUsed, acted } = (cause === undefined ? undefined : contextOwner()) ?? {}
   if (derived !== undefined) keyUsed?.(decider, { key: derived, name: stepName, caller })
   const once = key
     ? {
@@ -78,7 +79,6 @@ async function transact(
   const attempt = (): Promise<unknown> =>
     outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(observed, asCaller))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
-  const keyedCall = cause === undefined ? contextErrand()?.keyedCall : undefined
   const change = { paths, name: stepName }
   const claim = keyedCall?.before(change)
   if (claim !== undefined) await claim
@@ -86,7 +86,7 @@ async function transact(
   try {
     const run = (): Promise<unknown> =>
       retry ? retryOn(host.clock, attempt, retry === true ? {} : retry) : attempt()
-    const running = keyedCall === undefined ? run() : keyedCall.make(change, run)
+    const running = keyedCall?.make?.(change, run) ?? run()
     const result = await (acted === undefined ? running : reportingEffect(running, acted))
     operation.end()
     return result

@@ -1,7 +1,22 @@
 // The rules of runs, keys and timers hold through a failover in a simulated cluster.
-import { expect, test } from 'vitest'
-import { defineApp, defineCommand, defineEntity, defineWorkflow, Fault, param } from 'troupe'
+import { describe, expect, test } from 'vitest'
+import { defineApp, defineCommand, defineCron, defineEntity, defineWorkflow, Fault, param } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+import { testKeys } from './key-cases.ts'
+import { testRuns } from './run-cases.ts'
+import { threeNodes } from './store.ts'
+import { testTimers } from './timer-cases.ts'
+
+const isFull = process.env['TEST_VARIATIONS'] === 'all'
+describe('keys', () => {
+  testKeys(threeNodes, isFull ? 1 : 7)
+})
+describe('runs', () => {
+  testRuns(threeNodes, [[11, isFull ? 2 : 11]])
+})
+describe('timers', () => {
+  testTimers(threeNodes)
+})
 
 const [checked, refunded] = [new Set(), new Set()]
 const monitor: any = defineEntity('monitor', {
@@ -52,4 +67,22 @@ test('after a node is lost', async () => {
       status: 'paused',
     })
   expect(refunded.size).toBe(0)
+})
+
+test('a declared schedule fires on every node while one of them declares it', async () => {
+  const fired = new Set()
+  const jobs: any = defineCron('jobs', { run: (_, { key }) => void fired.add(key) })
+  const schedules = keys.map((key) => ({ definition: jobs, key, pattern: '* * * * *' }))
+  const [old, next] = [schedules, []].map((own) =>
+    defineApp({ name: 'billing', entities: [jobs], schedules: own }),
+  )
+  await using cluster = new TestCluster()
+  await cluster.startAll(['a', 'b', 'c'], { apps: [next] })
+  await cluster.start('d', { apps: [old] })
+  await cluster.advance(70_000)
+  expect(fired).toEqual(new Set(keys))
+  await cluster.through(cluster.stop('d'))
+  fired.clear()
+  await cluster.advance(70_000)
+  expect(fired.size).toBe(0)
 })

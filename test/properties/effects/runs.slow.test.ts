@@ -1,106 +1,14 @@
 // A run undoes nothing behind an effect that stays, and an operator can end every run that waits.
 import { expect, test } from 'vitest'
-import { defineEntity, defineWorkflow, Fault } from 'troupe'
+import { defineWorkflow } from 'troupe'
+import { covers, endings, tally, testRuns, undone, world } from './run-cases.ts'
 import { oneNode } from './store.ts'
 import { stuckRunOf } from '../../../node/features/workflows/operator/stuck-run.ts'
 
-/** The effects that stand, by run. */
-const world = new Map<string, string[]>()
-const did = (run, name) => void world.set(run, [...(world.get(run) ?? []), name])
-const undone = (run) => (world.get(run) ?? []).filter((name) => name.startsWith('undo')).toSorted()
-
-const tally: any = defineEntity('tally', {
-  state: () => ({ count: 0 }),
-  on: { add: ({ state }) => ++state.count, look: ({ state }) => state.count },
-})
-const part: any = defineWorkflow('part', (flow) => flow.step('work', () => 1))
-
-const calls = {
-  step: (flow, name, options) => flow.step(name, () => 1, options),
-  ask: (flow, name, options) => flow.ask(tally, `${flow.id} ${name}`, 'add', undefined, options),
-  'idle ask': (flow, name, options) => flow.ask(tally, `${flow.id} ${name}`, 'look', undefined, options),
-  transaction: (flow, name, options) =>
-    flow.transact(name, [[tally, `${flow.id} ${name}`]], (one) => one.ask('add'), options),
-  child: (flow, name, options) => flow.child(part, `${flow.id} ${name}`, undefined, options),
-}
-const covers = {
-  compensated: (run, name) => ({ compensate: () => did(run, `undo ${name}`) }),
-  exempt: () => ({ needsCompensation: false }),
-  bare: () => ({}),
-}
-const endings = {
-  refusal: () => new Fault('address-invalid', 'The mailbox does not exist'),
-  'unknown outcome': () => new Error('The connection was reset'),
-  cancellation: undefined,
-}
-
-const job: any = defineWorkflow('job', async (flow: any, { items, isParallel, ending }: any) => {
-  const call = ([kind, cover], at) => calls[kind](flow, `s${at}`, covers[cover](flow.id, `s${at}`))
-  if (isParallel) await Promise.all(items.map(call))
-  else for (const [at, item] of items.entries()) await call(item, at)
-  await flow.waitFor('go')
-  await flow.step('last', () => Promise.reject(endings[ending]()), { retry: { attemptsMax: 1 } })
-})
-
-const items = Object.keys(calls).flatMap((kind) => Object.keys(covers).map((cover) => [kind, cover]))
-const programs = items
-  .flatMap((first) => items.map((second) => [first, second]))
-  .filter((pair) => pair.some(([, cover]) => cover === 'compensated'))
-  .flatMap((pair) => [false, true].map((isParallel) => ({ items: pair, isParallel })))
-  .flatMap((program) => Object.keys(endings).map((ending) => ({ ...program, ending })))
-
-function modelOf({ items: pair, isParallel, ending }, level) {
-  const first = pair.findIndex(([, cover]) => cover === 'compensated')
-  const stays = pair.some(
-    ([kind, cover], at) => cover === 'bare' && kind !== 'idle ask' && (isParallel === true || at > first),
-  )
-  return {
-    pauses: ending === 'unknown outcome' || (stays && level === 11),
-    undoings: pair.flatMap(([, cover], at) => (cover === 'compensated' ? `undo s${at}` : [])),
-    end: ending === 'cancellation' ? 'cancelled' : 'failed',
-  }
-}
-
-test.each([
+testRuns(oneNode, [
   [11, 2],
   [10, 11],
-])('runs that start at format level %i', async (level, every) => {
-  world.clear()
-  const store = await oneNode({ strict: false })
-  store.node.runtime.host.formatLevel = () => level
-  const some = programs.filter((_, at) => at % every === 0 || at % 9 === 4)
-  const each = (act) =>
-    Promise.all(some.map((program, at) => act(store.node.entity(job, `r${at}`), program, at)))
-  await each((run, program) => run.ask('start', program))
-  await store.node.advance(1_000)
-  await store.crash()
-  await each((run, { ending }) =>
-    ending === 'cancellation' ? run.ask('cancel') : run.ask('signal', { name: 'go' }),
-  )
-  await store.node.advance(1_000)
-  await store.crash()
-  await each(async (run, program, at) => {
-    const [{ pauses, undoings, end }, label] = [modelOf(program, level), JSON.stringify(program)]
-    expect([(await run.ask('status')).status, undone(`r${at}`)], label).toEqual(
-      pauses ? ['paused', []] : [end, undoings],
-    )
-  })
-  // An unknown outcome and an effect that stays are two decisions.
-  for (const _ of [1, 2]) {
-    await each(async (run, _program, at) => {
-      if ((await run.ask('status')).status === 'paused')
-        await run.ask('resume', at % 2 === 0 ? { end: true } : { forget: true })
-    })
-    await store.node.advance(1_000)
-  }
-  await each(async (run, program, at) => {
-    const [{ pauses, undoings, end }, label] = [modelOf(program, level), JSON.stringify(program)]
-    expect([(await run.ask('status')).status, undone(`r${at}`)], label).toEqual([
-      end,
-      pauses && at % 2 === 0 ? [] : undoings,
-    ])
-  })
-})
+])
 
 test('a parent does not undo its steps behind the effect of a child that has failed', async () => {
   const payout: any = defineWorkflow('payout', async (flow) => {

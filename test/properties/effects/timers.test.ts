@@ -1,50 +1,17 @@
 // A timer fires, is cancelled, or is listed.
 import { expect, test } from 'vitest'
-import { defineApp, defineCron, defineEntity, Fault } from 'troupe'
+import { defineApp, defineCron, defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { letterPages } from '../../../runtime/durable/reliable/stored-letters.ts'
 import { letterName } from '../../../runtime/protocol/system-messages.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { oneNode } from './store.ts'
+import { apps, codeOf, kinds, periodMs, plan, testTimers, wallet } from './timer-cases.ts'
 
 const hourMs = 3_600_000
-const wallet = { isFrozen: false }
-const plan: any = defineEntity('plan', {
-  state: () => ({ billed: [] as string[] }),
-  on: {
-    set: (self: any, { how, item, key }) => self[how](hourMs, 'bill', item, key && { key }),
-    cancel: (self, key: string) => self.cancel(key),
-    bill(self: any, item: string) {
-      if (wallet.isFrozen) throw new Fault('wallet-frozen', 'The wallet is frozen')
-      self.state.billed.push(item)
-      if (item === 'trial') self.every(hourMs, 'bill', 'paid')
-    },
-    billed: ({ state }) => [...new Set(state.billed)].toSorted(),
-  },
-})
-const withPlan = () => oneNode({ apps: [defineApp({ name: 'plans', entities: [plan] })] })
-const codeOf = (work) =>
-  work.then(
-    () => 'done',
-    ({ code }) => code,
-  )
-const kinds = ['after', 'every']
+const withPlan = () => oneNode({ apps })
 
-test.each(
-  kinds.flatMap((first) =>
-    kinds.flatMap((second) => ['no', 'own', 'one'].map((keys) => [first, second, keys])),
-  ),
-)('%s and then %s for another item, with %s keys', async (first, second, keys) => {
-  const store = await withPlan()
-  const set = (how, item) =>
-    store.node.entity(plan, 'ada').ask('set', { how, item, key: { own: item, one: 'bill' }[keys] })
-  await set(first, 'phone')
-  await store.crash()
-  expect(await codeOf(set(second, 'television'))).toBe(keys === 'no' ? 'timer-invalid' : 'done')
-  await store.node.advance(hourMs + 120_000)
-  const billed = { no: ['phone'], own: ['phone', 'television'], one: ['television'] }[keys]
-  expect(await store.node.entity(plan, 'ada').ask('billed')).toEqual(billed)
-})
+testTimers(oneNode)
 
 test('a periodic timer can be replaced by its own tick, and if it was stored at format level 10', async () => {
   const { node } = await withPlan()
@@ -53,7 +20,7 @@ test('a periodic timer can be replaced by its own tick, and if it was stored at 
   await ada.ask('set', { how: 'every', item: 'old' })
   node.runtime.host.formatLevel = () => 11
   await ada.ask('set', { how: 'every', item: 'trial' })
-  await node.advance(2 * hourMs + 120_000)
+  await node.advance(2 * periodMs + 120_000)
   expect(await ada.ask('billed')).toEqual(['paid', 'trial'])
 })
 
@@ -61,7 +28,7 @@ test.each(kinds)('a refused timer of %s is one stored dead letter, which can be 
   const store = await withPlan()
   await store.node.entity(plan, 'ada').ask('set', { how, item: 'phone' })
   wallet.isFrozen = true
-  await store.node.advance(3 * hourMs + 120_000)
+  await store.node.advance(3 * periodMs + 120_000)
   wallet.isFrozen = false
   const { host } = (await store.crash()).runtime
   const letters = (await Array.fromAsync(letterPages(host.durability))).flat()
@@ -82,7 +49,7 @@ test.each(['$transaction prepared 1', '$keys expire 1', '$dead 1 a', '$connectio
       key,
       name: 'bill',
       payload: 'old',
-      dueMs: store.node.clock.wall() + hourMs,
+      dueMs: store.node.clock.wall() + periodMs,
       periodMs: undefined,
       catchUp: 'once',
     }
@@ -95,50 +62,13 @@ test.each(['$transaction prepared 1', '$keys expire 1', '$dead 1 a', '$connectio
     }
     const node = await store.crash()
     expect(await node.entity(plan, 'ends').ask('cancel', key)).toBe(true)
-    await node.advance(hourMs + 120_000)
+    await node.advance(periodMs + 120_000)
     expect([
       await node.entity(plan, 'fires').ask('billed'),
       await node.entity(plan, 'ends').ask('billed'),
     ]).toEqual([['old'], []])
   },
 )
-
-test.each([
-  ['a periodic timer', { started: (self) => self.every(1_000, 'check') }, true],
-  ['a timer from recovered', { recovered: (self) => self.after(60_000, 'check') }, true],
-  [
-    'a periodic timer, with creates',
-    { creates: ['create'], started: (self) => self.every(1_000, 'check') },
-    true,
-  ],
-  ['a timer that has fired', { started: (self) => self.after(1_000, 'check') }, false],
-  ['durable: false', { started: (self) => self.every(1_000, 'check', undefined, { durable: false }) }, false],
-  ['transient', { transient: () => ({}), started: (self) => self.every(1_000, 'check') }, false],
-])('an entity with data whose start hook has set %s', async (_, spec, startsAgain) => {
-  const checked = new Set()
-  const monitor: any = defineEntity('monitor', {
-    state: (key) => ({ key, url: '' }),
-    ...spec,
-    on: {
-      create: ({ state }) => void (state.url = 'x'),
-      close: (self) => self.forget(),
-      look() {},
-      check: ({ state }) => void checked.add(state.key),
-    },
-  } as any)
-  const store = await oneNode({ apps: [defineApp({ name: 'monitors', entities: [monitor] })] })
-  const ask = (key, name) => codeOf(store.node.entity(monitor, key).ask(name))
-  await Promise.all([
-    ask('kept', 'create'),
-    ask('empty', 'look'),
-    ask('closed', 'create'),
-    ask('closed', 'close'),
-  ])
-  await store.node.advance(5_000)
-  checked.clear()
-  await (await store.crash()).advance(90_000)
-  expect([...checked]).toEqual(startsAgain ? ['kept'] : [])
-})
 
 test('a node that holds its work starts no task of a start hook', async () => {
   let sent = 0
@@ -200,4 +130,33 @@ test('a schedule ends with its declaration, one of start is named, and an operat
   expect([...fired]).toEqual(['new'])
   await third.entity(jobs, 'new').ask('resume')
   expect(await firing(third)).toEqual(['new'])
+})
+
+test.each(['declares', 'sets', 'drops'])('an overdue schedule that the next release %s', async (how) => {
+  const fired: string[] = []
+  const jobs: any = defineCron('jobs', { run: (_, { key }) => void fired.push(key) })
+  const job = { pattern: '0 3 * * *' }
+  const release = (kind) =>
+    defineApp({
+      name: 'billing',
+      entities: [jobs],
+      schedules: kind === 'declares' ? [{ definition: jobs, key: 'nightly', ...job }] : [],
+      // The overdue timer fires before the app has started.
+      async start({ node, clock }) {
+        if (kind === 'sets') await (node.entity(jobs, 'nightly') as any).ask('schedule', job)
+        if (kind === 'drops') await clock.sleep(5_000)
+      },
+    })
+  const first = await startTestNode({ apps: [release('declares')] })
+  await first.advance(5_000)
+  const next = await startTestNode({ journal: first.runtime.host.durability!.journal })
+  next.clock.jumpWall(30 * hourMs)
+  next.entities(jobs)
+  await next.advance(5_000)
+  await next.definitions.addApp(release(how))
+  const starting = next.apps.start()
+  await next.advance(6_000)
+  await starting
+  const { job: stored } = (await next.entity(jobs, 'nightly').ask('status')) as any
+  expect([fired, stored]).toEqual(how === 'drops' ? [[], undefined] : [['nightly'], job])
 })

@@ -58,8 +58,11 @@ export function applyMarks(state: unknown, given: Partial<Record<keyof StateMark
   for (const container of changed) refill(container, membersIn(container))
 }
 
+function isStep(step: unknown): boolean {
+  return typeof step === 'string' || typeof step === 'number'
+}
+
 function isPlaces(value: unknown): value is Place[] {
-  const isStep = (step: unknown): boolean => typeof step === 'string' || typeof step === 'number'
   return Array.isArray(value) && value.every((place) => Array.isArray(place) && place.every(isStep))
 }
 

@@ -3,7 +3,7 @@
 // A report is a reliable message with the whole result, and commits together with the removal of its parent from the
 // list. Only a window of reports is unacknowledged at a time, which bounds a commit and the outbox.
 import { localRef } from '../../../../runtime/messaging/ref.ts'
-import { hasEnded, isActive, parentsBesides } from '../history/history.ts'
+import { callOf, hasEnded, isActive, parentsBesides } from '../history/history.ts'
 import { workflowValueBytesMax } from '../history/run-log.ts'
 import { inAllTenants } from '../../../../runtime/cell/tenants/scope.ts'
 import type { Durable } from '../../../../runtime/durable/durable.ts'
@@ -29,6 +29,20 @@ export function admissionOf(
   const others = parentsBesides(state, parent)
   if (!isActive(state) || others.length >= reportedParentsMax) return undefined
   return (log) => log.record('parentAdded', parent)
+}
+
+/** Call before a run ends otherwise than with `compensation-failed`. A parent that has got that fault then hears of this end too. */
+export function addConcernedParents(log: RunLog): void {
+  const { concernedCalls = [], parents = [] } = log.history
+  const waiting = new Set(parents.map(callOf))
+  const added = concernedCalls
+    .filter((call) => !waiting.has(call))
+    .map((call) => {
+      const [path = '', runId = '', ...key] = call.split(' ')
+      // No attempt waits for this report.
+      return { path, runId, key: key.join(' '), attempts: 0 }
+    })
+  if (added.length > 0) log.record('parentsChanged', [...parents, ...added])
 }
 
 export function hasUnsentReports(history: History): boolean {

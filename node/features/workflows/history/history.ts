@@ -58,6 +58,10 @@ export interface StepRecord extends WorkflowStep {
   readonly hadEffect?: boolean
   /** One of its attempts has changed an entity or had an unknown outcome, so a refusal does not speak for the whole step. */
   readonly mayHaveActed?: true
+  /** A claim of it was refused, so only an operator repeats it, who thereby accepts another entity. */
+  readonly skipsClaims?: true
+  /** The fault of its child since the compensation that had failed there was resolved. The function still gets `fault`. */
+  readonly resolvedFault?: FaultRecord
   /** A completed `flow.ask` whose handler has changed nothing. */
   readonly changedNothing?: true
   /** An operator has accepted that the code now computes another payload for this ask. */
@@ -96,6 +100,8 @@ export interface History {
   result: unknown
   fault: FaultRecord | undefined
   readonly steps: Map<string, StepRecord>
+  /** By the key of a step that has not completed. See `step-claims.ts`. */
+  claims?: Map<string, Set<string>>
   /** Keys of the finished steps, in the order in which a replay must deliver them. */
   readonly finished: string[]
   /** Set when compensation begins. The workflow function sees only the first `visible` finished steps. */
@@ -124,6 +130,8 @@ export interface History {
   parents?: readonly WaitingParent[]
   /** The calls that wait for this run, once they are not just the one that started it. See `waiting-parents.ts`. */
   waitingCalls?: Set<string>
+  /** The calls that have got `compensation-failed` from this run, and must hear when that is resolved. */
+  concernedCalls?: readonly string[] | undefined
   /** Its children get their inputs as they were at the call. Before version 0.8.0, they got them as they were later. */
   copiesInputs?: boolean | undefined
   /** Its creating messages are refused by an entity that exists. Absent before version 0.9.0. */
@@ -164,14 +172,18 @@ export interface HistoryEvents {
   admitted: undefined
   signalled: StoredSignal
   stepChanged: StepRecord
+  claimed: readonly [step: string, claim: string]
   /** Completes a wait without consuming its signal. */
   lent: StepRecord
   /** The wait with this key consumes the signal after all. */
   loanKept: string
   /** These waits are open again. */
   loansReturned: readonly string[]
-  /** An operator's word on a step. */
-  stepSettled: Pick<StepRecord, 'key' | 'result' | 'hadEffect' | 'isChangeAccepted' | 'corrected'>
+  /** An operator's word on a step, or on its child. */
+  stepSettled: Pick<
+    StepRecord,
+    'key' | 'result' | 'hadEffect' | 'isChangeAccepted' | 'corrected' | 'resolvedFault'
+  >
   stepForgotten: string
   divergenceChanged: FaultRecord | undefined
   pauseChanged: FaultRecord | undefined
@@ -212,13 +224,14 @@ export function newHistory(id: string): History {
 
 /** Step records and values are immutable, so the copy shares them. */
 export function copyHistory(history: History): History {
-  const { steps, finished, signals, signalIds, patches, waitingCalls } = history
+  const { steps, finished, signals, signalIds, patches, waitingCalls, claims } = history
   return {
     ...history,
     steps: new Map(steps),
     finished: [...finished],
     signals: [...signals],
     signalIds: new Set(signalIds),
+    ...(claims !== undefined && { claims: structuredClone(claims) }),
     ...(patches !== undefined && { patches: new Set(patches) }),
     ...(waitingCalls !== undefined && { waitingCalls: new Set(waitingCalls) }),
   }
@@ -259,7 +272,8 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.formerSignalIds = new Set(history.signalIds)
     history.finished.length = 0
     history.ticket = undefined
-    for (const collection of [history.steps, history.signalIds, history.patches]) collection?.clear()
+    for (const collection of [history.steps, history.signalIds, history.patches, history.claims])
+      collection?.clear()
     history.loans = []
     history.isRewound = false
     for (const signal of history.signals)
@@ -279,7 +293,12 @@ export const historyEvents: Events<History, HistoryEvents> = {
   stepChanged(history, step) {
     history.steps.set(step.key, withTimes(step, history.steps.get(step.key)))
     if (!isOpen(step)) history.finished.push(step.key)
+    if (step.status === 'completed') history.claims?.delete(step.key)
     if (step.kind === 'signal' && step.status === 'completed') consume(history, step.signal ?? step.name)
+  },
+  claimed(history, [key, claim]) {
+    history.claims ??= new Map()
+    history.claims.set(key, (history.claims.get(key) ?? new Set<string>()).add(claim))
   },
   lent(history, step) {
     const wait = history.steps.get(step.key) as StepRecord
@@ -335,6 +354,8 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.patches.add(name)
   },
   retried(history, { status, steps, fault }) {
+    if (history.endedMs !== undefined && history.fault?.code === 'compensation-failed')
+      history.concernedCalls = [...waitingCallsOf(history).union(new Set(history.concernedCalls))]
     history.status = status
     history.fault = fault
     // Its parents have had their answer.
@@ -371,6 +392,7 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.status = status
     history.result = result
     history.fault = fault
+    if (fault?.code !== 'compensation-failed') history.concernedCalls &&= undefined
     cancelSteps(history, isOpen)
   },
 }

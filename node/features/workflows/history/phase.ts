@@ -67,8 +67,9 @@ export function failedCompensations({ steps, finished, abort }: History): StepRe
     .slice(abort?.visible)
     .map((key) => steps.get(key) as StepRecord)
     .filter(
-      ({ kind, status, fault }) =>
-        status === 'failed' && (kind === 'compensation' || fault?.code === 'compensation-failed'),
+      ({ kind, status, fault, resolvedFault }) =>
+        status === 'failed' &&
+        (kind === 'compensation' || (resolvedFault ?? fault)?.code === 'compensation-failed'),
     )
 }
 

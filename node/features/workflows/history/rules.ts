@@ -16,6 +16,8 @@ export interface RunRules {
   readonly pausesBehindEffects: boolean
   /** It pauses if a replay computes another payload for a recorded `flow.ask`. */
   readonly pausesAtChangedAsks: boolean
+  /** Its steps record the entities that they change, so that another attempt does not make a second one. */
+  readonly claimsEntities: boolean
 }
 
 export function rulesOf(started: History): RunRules {
@@ -28,5 +30,6 @@ export function rulesOf(started: History): RunRules {
     createsOnce: started.createsOnce === true,
     pausesBehindEffects: started.guardsEffects === true,
     pausesAtChangedAsks: started.guardsEffects === true,
+    claimsEntities: started.guardsEffects === true,
   }
 }

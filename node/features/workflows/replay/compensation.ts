@@ -180,9 +180,16 @@ export function nextCompensation(log: RunLog, execution: Execution): StepRequest
   }
 }
 
+/** A function that has passed on its child's `compensation-failed` ends with the fault that this child has by now. */
+function currentFault({ fault, steps }: History): FaultRecord | undefined {
+  if (fault?.code !== 'compensation-failed') return fault
+  return steps.values().find((step) => step.fault?.message === fault.message)?.resolvedFault ?? fault
+}
+
 /** A child that has nothing to undo does not pause for a lasting step, so its fault leaves that decision to its parent. */
 function faultForParent(history: History, execution: Execution): FaultRecord | undefined {
-  const { fault, metadata } = history
+  const { metadata } = history
+  const fault = currentFault(history)
   if (fault === undefined) return undefined
   const hasLastingStep =
     metadata?.[parentMetadata] !== undefined &&

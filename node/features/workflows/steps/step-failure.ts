@@ -50,7 +50,8 @@ export function afterFailure(
   run: RunFacts,
 ): StepRecord {
   const { request, isKeyed } = attempt
-  if (effectCodes.has(fault.code) && !reportsBug(fault)) return unrecorded(step, fault)
+  if (effectCodes.has(fault.code) && !reportsBug(fault))
+    return unrecorded(fault.details?.['isClaim'] === true ? { ...step, skipsClaims: true } : step, fault)
   // An outage says nothing about the attempts before it.
   const isInDoubt = step.attempts > 1 && isOutage(fault)
   const failed = {

@@ -26,6 +26,7 @@ import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts
 import { beginAttempt } from './step-report.ts'
 import { watchingForHang } from './step-hang.ts'
 import { rulesOf } from '../history/rules.ts'
+import { ClaimQueue, StepClaims } from './step-claims.ts'
 import { sendRelease } from './key-releases.ts'
 import type { AttemptEvidence } from './step-failure.ts'
 import type { ChildReport } from '../children/child.ts'
@@ -70,6 +71,7 @@ export class StepRunner {
   readonly #owner: Owner
   readonly #codeId: string
   readonly tickets: Tickets
+  readonly claims: ClaimQueue
   readonly #attempts = new Map<string, Attempt>()
   /** The keys of the attempts whose result is not committed, in the order in which they returned. */
   readonly #returned = new Set<string>()
@@ -83,6 +85,7 @@ export class StepRunner {
     this.#owner = owner
     this.#codeId = codeId
     this.tickets = new Tickets(self)
+    this.claims = new ClaimQueue(self)
     for (const key of self.state.steps.keys()) this.lingering(key, false)
   }
 
@@ -346,6 +349,7 @@ export class StepRunner {
       ...(attemptsBefore !== undefined && { attemptsBefore }),
       ...(sent && { sent }),
       ...(digest !== undefined && { digest }),
+      ...(previous?.skipsClaims && { skipsClaims: true as const }),
       ...(this.#mayHaveActed(request, previous) && { mayHaveActed: true as const }),
       ...(outages !== undefined && { outages }),
       ...(undelivered !== undefined && { undelivered }),
@@ -388,6 +392,10 @@ export class StepRunner {
     const { ticket, dueMs, cancellation } = step
     if (cancellation !== undefined) controller.abort(Fault.from(cancellation))
     const idempotencyKey = idempotencyKeyOf(path, runId, key)
+    // The other kinds of step name their entities in the workflow's function, which is deterministic.
+    const hasClaims =
+      rulesOf(history).claimsEntities && step.target === undefined && step.skipsClaims !== true
+    const claims = hasClaims ? new StepClaims(self, this.claims, step) : undefined
     const body = async (stopped: AbortSignal): Promise<unknown> => {
       let signal: AbortSignal | undefined
       const context: StepContext = {
@@ -403,9 +411,11 @@ export class StepRunner {
         log,
         entity: self.entity.bind(self),
         lookup: self.lookup.bind(self),
-        query(definition, query) {
+        async query(definition, query) {
           attempt.hasQueried = true
-          return self.query(definition, query)
+          const found = await self.query(definition, query)
+          claims?.queried(found.rows)
+          return found
         },
         transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
         ask: stepAsk(self, idempotencyKey, stopped, {
@@ -421,13 +431,14 @@ export class StepRunner {
       const ends = attemptObserver.begins?.(path, request)
       try {
         stepFailpoints.get(localRef(self.ref).host)?.(path, request)
-        const value = await run?.(context, {
-          path,
-          history,
-          step,
-          stopped,
-          leaveTo: (child) => (attempt.child = child),
-        })
+        const facts = { path, history, step, stopped, leaveTo: (child: string) => (attempt.child = child) }
+        let value: unknown
+        try {
+          value = await run?.(context, facts)
+        } finally {
+          // A refused claim comes before whatever the function has made of it.
+          if (claims?.hasAny === true) await claims.settled()
+        }
         attempt.report?.()
         ends?.('returned')
         return value
@@ -476,6 +487,7 @@ export class StepRunner {
             step: name,
             usedFlow,
             nextKey: derivedKeys(idempotencyKey),
+            keyedCall: claims,
             keyUsed,
             acted,
           },
