@@ -30,6 +30,7 @@ test('no source folder has more than 25 files', () => {
 
 test.each([
   ['layers', 'runtime/loose.ts', ''],
+  ['layers', 'runtime/durable/a.ts', `import { Fault } from '../faults/fault-class.ts'`],
   ['layers', 'runtime/messaging/a.ts', `import '../durable/b.ts'`],
   ['layers', 'runtime/cell/a.ts', `import type { Turn } from '../turn/b.ts'`],
   ['layers', 'runtime/cell/cell.ts', `import { takeTurn } from '../turn/b.ts'`],

@@ -5,7 +5,7 @@
 // idempotency key to an entity of Troupe's own, and expires as other keys do. A repeat reads the claims in their order.
 // It may add a claim only when it has repeated all stored ones, so that nothing takes the place of an earlier change.
 // An entity does not remember a refusal. So one that the command follows with another change is stored too, and a repeat gets it again.
-import { Fault } from '../../runtime/faults/fault-class.ts'
+import { Fault } from '../../runtime/faults/fault.ts'
 import { claimHolder } from '../hosting/entities/claim-holder.ts'
 import { digestOf, payloadDigest } from '../../runtime/durable/keys/digest.ts'
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
@@ -189,5 +189,9 @@ function refusalText(fault: Fault): string {
   } catch {
     // Its details are not JSON.
   }
-  return JSON.stringify(new Fault(fault.code, 'An earlier attempt of this call was refused'))
+  return JSON.stringify({
+    code: fault.code,
+    message: 'An earlier attempt of this call was refused',
+    hint: '',
+  })
 }

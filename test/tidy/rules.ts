@@ -43,9 +43,14 @@ export function layers(files: readonly SourceFile[]): string[] {
   })
 }
 
+const usesAppFaults = /^((node\/client\/)?index\.ts|runtime\/faults\/.*|runtime\/handlers\/look-alikes\.ts)$/
+
 function layerProblem(path: string, one: Import): string | undefined {
   const { target, specifier } = one
   if (target === undefined) return undefined
+  // Users may read the text of an app's fault, so Troupe's own must come from fault.ts.
+  if (target === 'runtime/faults/fault-class.ts' && !one.isTypeOnly && !usesAppFaults.test(path))
+    return "the import makes Troupe's faults look like an app's"
   const [from, to] = [path.split('/'), target.split('/')]
   if (from[0] !== to[0]) {
     const theirs = rank(topLayers, to[0])

@@ -1,6 +1,6 @@
 // The one verdict on a value that becomes a part of a durable state. Copies, patches and the codec's fast paths would
 // each drop something else of a value that fails here, so it is checked before any of them sees it.
-import { Fault } from '../../faults/fault-class.ts'
+import { Fault } from '../../faults/fault.ts'
 import { isRef } from '../../messaging/ref.ts'
 import { judgePayload, payloadNodesMax } from '../../protocol/payload.ts'
 import type { PayloadSize } from '../../protocol/payload.ts'

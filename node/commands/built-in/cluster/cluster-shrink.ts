@@ -6,7 +6,7 @@ import { text } from '../../framework/parameters.ts'
 import { requireCluster } from '../../framework/require-cluster.ts'
 import { requireMember } from '../../framework/require-member.ts'
 import { isOpen, keepsJournal } from '../../../../runtime/cluster/state/member.ts'
-import { Fault } from '../../../../runtime/faults/fault-class.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { awaitCopies, orderDrain, runDrain } from './drain.ts'
 import {
   hasFloor,

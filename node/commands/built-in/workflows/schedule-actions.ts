@@ -1,7 +1,7 @@
 // schedule run, schedule pause and schedule resume.
 import { defineCommand } from '../../framework/define.ts'
 import { path } from '../../framework/parameters.ts'
-import { Fault } from '../../../../runtime/faults/fault-class.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
 import { isCron } from '../../../features/patterns/cron.ts'
 import { lookupRef } from '../../../../runtime/messaging/ref.ts'

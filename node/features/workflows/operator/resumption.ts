@@ -1,5 +1,5 @@
 // Applies an operator's `resume` to a run, according to its phase. It only records; the driver then moves the run on.
-import { Fault } from '../../../../runtime/faults/fault-class.ts'
+import { Fault } from '../../../../runtime/faults/fault.ts'
 import { compensationPrefix, effectsInTheWay, lastingStep, uncertainStep } from '../replay/compensation.ts'
 import { decisionMissing, stepEnded, workflowEnded, workflowInvalid } from '../faults.ts'
 import { invariant } from '../../../../runtime/base/invariant.ts'
