@@ -65,7 +65,7 @@ export class Live<T> {
       this.#patches = 0
       this.#isMarkable = false
       this.#answered.push(...this.#marking.splice(0), ...this.#later.splice(0))
-      return { ...operation(), acks: true, marks: true }
+      return { ...operation(), acks: true, marks: true, leaves: true }
     }
     this.#decode = sharingDecoder(decode)
     this.#start()

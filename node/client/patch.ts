@@ -7,6 +7,8 @@ export function applyPatch(json: unknown, patch: Patch): unknown {
   switch (patch[0]) {
     case 'set':
       return patch[1]
+    case 'leaves':
+      return applyLeaves(json, patch[1])
     case 'text': {
       const text = json as string
       return text.slice(0, patch[1]) + patch[2] + text.slice(text.length - patch[3])
@@ -37,6 +39,28 @@ export function applyPatch(json: unknown, patch: Patch): unknown {
       return Array.isArray(json) ? entries.map(([, member]) => member) : Object.fromEntries(entries)
     }
   }
+}
+
+/** @param runs pairs of a count of leaves that stay and a list of new ones, depth first */
+function applyLeaves(root: unknown, runs: readonly unknown[]): unknown {
+  let [at, skip, taken] = [0, runs[0] as number, 0]
+  const visit = (json: unknown): unknown => {
+    if (at >= runs.length) return json
+    if (typeof json !== 'object' || json === null) {
+      if (skip-- > 0) return json
+      const run = runs[at + 1] as unknown[]
+      const leaf = run[taken++]
+      if (taken === run.length) [at, skip, taken] = [at + 2, runs[at + 2] as number, 0]
+      return leaf
+    }
+    const olds = Object.values(json)
+    const members = olds.map(visit)
+    if (members.every((member, index) => member === olds[index])) return json
+    return Array.isArray(json)
+      ? members
+      : Object.fromEntries(Object.keys(json).map((key, index) => [key, members[index]]))
+  }
+  return visit(root)
 }
 
 /** Returns a decoder of exact JSON that gives the same object for a part that it has decoded before. */

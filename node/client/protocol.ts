@@ -89,6 +89,8 @@ export type ClientFrame =
       readonly as?: string | null
       /** The client acknowledges the patches of this watch, and understands positional ones. */
       readonly acks?: boolean
+      /** With `acks`: the client understands `LeavesFrame`. */
+      readonly leaves?: boolean
       /** The client understands `marked`. */
       readonly marks?: boolean
       /**
@@ -110,6 +112,9 @@ export type ClientFrame =
 
 /** A message through the presence with this id, with its payload in exact JSON. It has no reply. */
 export type SendFrame = readonly [id: number, message: string, payload?: unknown]
+
+/** The short form of the frame `patch` with a patch of the kind `leaves`. */
+export type LeavesFrame = readonly [id: number, runs: readonly unknown[], version: number]
 
 /** An operation ends with exactly one `result` or `error`, unless the client cancels it. */
 export type ServerFrame =

@@ -2,7 +2,7 @@
 import { heartbeatMs, movingQuery, partPrefix, partsQuery, socketPath } from './protocol.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { Platform } from './platform.ts'
-import type { ClientFrame, SendFrame, ServerFrame } from './protocol.ts'
+import type { ClientFrame, SendFrame, LeavesFrame, ServerFrame } from './protocol.ts'
 
 export interface SocketListener {
   /** The socket is lost unless `use` follows soon. */
@@ -103,9 +103,11 @@ export class ServiceSocket {
       this.#parts += text.slice(1)
       return
     }
-    const frame = JSON.parse(
-      text.startsWith(partPrefix.last) ? this.#parts + text.slice(1) : text,
-    ) as ServerFrame
+    const json = JSON.parse(text.startsWith(partPrefix.last) ? this.#parts + text.slice(1) : text) as
+      | ServerFrame
+      | LeavesFrame
+    const frame: ServerFrame =
+      'type' in json ? json : { type: 'patch', id: json[0], version: json[2], patch: ['leaves', json[1]] }
     this.#parts = ''
     if (frame.type === 'heartbeat') {
       this.#beatMs = this.#platform.now()

@@ -74,6 +74,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   readonly #compactions: CompactionScheduler
   readonly #writeHealth: WriteHealth
   readonly #listeners = new Set<() => void>()
+  readonly #appendListeners = new Set<(id: string) => void>()
   readonly #checkpointBytes: number
   readonly #tip = (): number => this.#log.tip
   readonly #purging = new Mutex()
@@ -236,6 +237,11 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return () => void this.#listeners.delete(own)
   }
 
+  onOwnAppend(listener: (id: string) => void): () => void {
+    this.#appendListeners.add(listener)
+    return () => void this.#appendListeners.delete(listener)
+  }
+
   async head(id: string): Promise<JournalHead | undefined> {
     this.#checkOpen(`look for "${id}" in the journal`)
     return this.#reader.head(id)
@@ -385,6 +391,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
       if (fault !== undefined) this.#owners.evictIfIdle(owner)
       done(fault)
     } finally {
+      for (const listener of this.#appendListeners) listener(owner.id)
       if (this.#tail.bytes >= this.#checkpointBytes) this.#deps.checkpointing.start(this.#tip)
     }
   }

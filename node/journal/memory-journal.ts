@@ -43,6 +43,7 @@ export class MemoryJournal implements Journal {
   /** Finite wake times by actor. */
   readonly #wakes = new Map<string, number>()
   readonly #listeners = new Set<() => void>()
+  readonly #appendListeners = new Set<(id: string) => void>()
   readonly #failures: Failure[] = []
   readonly #recent = new RecentRecords()
   #queue: (() => void)[] = []
@@ -131,6 +132,7 @@ export class MemoryJournal implements Journal {
     this.#enqueue(() => {
       this.#waitingBytes -= bytes
       done(this.#keep(own, written))
+      for (const listener of this.#appendListeners) listener(own.id)
     })
   }
 
@@ -187,6 +189,11 @@ export class MemoryJournal implements Journal {
     const own = (): void => listener()
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
+  }
+
+  onOwnAppend(listener: (id: string) => void): () => void {
+    this.#appendListeners.add(listener)
+    return () => void this.#appendListeners.delete(listener)
   }
 
   async head(id: string): Promise<JournalHead | undefined> {

@@ -208,8 +208,8 @@ export interface Journal {
   readonly damage?: JournalDamage | undefined
   /** Subscribes to batched advances of `tip`. Returns an unsubscribe function. */
   onTip(listener: () => void): () => void
-  /** On a shared journal: subscribes to the ends of this node's own appends, whatever their outcome. */
-  onOwnAppend?(listener: (id: string) => void): () => void
+  /** Subscribes to the ends of this node's own appends, whatever their outcome. A durable record can be read by then. */
+  onOwnAppend(listener: (id: string) => void): () => void
   /** On a shared journal: like `onTip`, but seldom called for records that cannot change this node's `wakes`. */
   onWakes?(listener: () => void): () => void
   /** On a shared journal: the actors of these types with records in a range of positions, without reading the records. */

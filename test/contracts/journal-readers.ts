@@ -120,6 +120,17 @@ export function tips(given: Given): void {
     expect((await journal.feed(1, { countMax: 100 })).next).toBe(journal.tip)
   })
 
+  given('names each actor that it has appended for, once the record can be read', async (journal) => {
+    const heads: Promise<unknown>[] = []
+    const end = journal.onOwnAppend((id) => heads.push(journal.head(id).then((head) => [id, head?.seq])))
+    const ada = await Writer.open(journal, 'ada')
+    await ada.commit()
+    await expect.poll(() => Promise.all(heads)).toEqual([['ada', 1]])
+    end()
+    await ada.commit()
+    expect(heads).toHaveLength(1)
+  })
+
   given('notifies listeners until they unsubscribe', async (journal) => {
     const heard: number[] = []
     const risen = Promise.withResolvers<void>()

@@ -135,6 +135,10 @@ export class MirroredJournal implements Journal {
     return this.own.onTip(listener)
   }
 
+  onOwnAppend(listener: (id: string) => void): () => void {
+    return this.own.onOwnAppend(listener)
+  }
+
   head(id: string): Promise<JournalHead | undefined> {
     return this.own.head(id)
   }

@@ -1,6 +1,5 @@
 // The recent changes on this node, as keys without content. Nodes that have watchers poll it.
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
-import { changesFrom } from '../../cluster/commit-feed/committed-records.ts'
 import { clockOf } from './live-node.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
@@ -11,8 +10,6 @@ const waitMs = 3_000
 /** Without a poll for this long, the log stops following the journal. */
 const idleMs = 15_000
 const keysKept = 10_000
-/** A log that is further behind its journal skips ahead, and reports that anything may have changed. */
-const lagRecords = 50_000
 
 export interface ChangeCursor {
   readonly epoch: string
@@ -37,6 +34,13 @@ export function topicOf(key: string): string {
   return end < 0 ? key : key.slice(0, end)
 }
 
+/** The key of a change in who is present. No path begins like it. */
+export function presenceKey(path: string): string {
+  return `?${path}`
+}
+
+const isPresence = (topic: string): boolean => topic.startsWith('?')
+
 export class ChangeLog {
   readonly #node: LiveNode
   readonly #waiting = new Set<Poll>()
@@ -46,8 +50,9 @@ export class ChangeLog {
   #count = 0
   /** The count after the last change of each topic. */
   readonly #lastOfTopic = new Map<string, number>()
-  #position = 0
-  #isReading = false
+  /** Entities that were written, and whose records may not be acknowledged yet. */
+  readonly #written = new Set<string>()
+  #isReporting = false
   /** Ends when no poll has needed it for a while. */
   #source: { readonly unsubscribe: () => void; idle?: Alarm } | undefined
 
@@ -73,7 +78,7 @@ export class ChangeLog {
   /** Waits a while for the changes of these topics after a cursor. */
   async poll(after: ChangeCursor | null, named: readonly string[]): Promise<Changes> {
     const topics = new Set(named)
-    this.#follow()
+    if (named.some((topic) => !isPresence(topic))) this.#follow()
     const hasNews = (count: number): boolean =>
       named.some((topic) => (this.#lastOfTopic.get(topic) ?? 0) > count)
     if (after?.epoch !== this.#epoch) return this.#changesAfter(undefined, topics)
@@ -98,16 +103,12 @@ export class ChangeLog {
     }
   }
 
-  /** On a shared store, the feed has the writes of all nodes. A watcher asks each node, so each reports only its own. */
+  /** A watcher asks each node, so each reports only what it has appended itself, also on a shared store. */
   #follow(): void {
     const journal = this.#node.runtime.host.durability?.journal
     if (journal === undefined) return
-    if (this.#source === undefined) this.#restart(journal)
-    const source = (this.#source ??= {
-      unsubscribe:
-        journal.onOwnAppend?.((id) => this.add(this.#isEntity(id) ? [id] : [])) ??
-        journal.onTip(() => void this.#read(journal)),
-    })
+    if (this.#source === undefined) this.#restart()
+    const source = (this.#source ??= { unsubscribe: journal.onOwnAppend((id) => this.#wrote(journal, id)) })
     source.idle?.cancel()
     source.idle = clockOf(this.#node).after(idleMs, () => {
       source.unsubscribe()
@@ -115,8 +116,7 @@ export class ChangeLog {
     })
   }
 
-  #restart(journal: Journal): void {
-    this.#position = Math.max(1, journal.tip)
+  #restart(): void {
     this.#epoch = randomId(this.#node.runtime.host.random)
     this.#keys = []
     this.#count = 0
@@ -124,26 +124,24 @@ export class ChangeLog {
     for (const { wake } of this.#waiting) wake(0)
   }
 
-  async #read(journal: Journal): Promise<void> {
-    if (this.#isReading) return
-    this.#isReading = true
-    try {
-      while (this.#position < journal.tip) {
-        if (journal.tip - this.#position > lagRecords) return this.#restart(journal)
-        const { actors, next } = await changesFrom(journal, this.#position, 1_000)
-        const paths = actors.map(([id]) => id).filter((id) => this.#isEntity(id))
-        // A query sees a record only once it is acknowledged.
-        await journal.settled?.(paths)
-        this.add(paths)
-        if (next <= this.#position) return
-        this.#position = next
-      }
-    } catch {
-      // The watchers read their entities again, and report a fault that lasts.
-      this.#restart(journal)
-    } finally {
-      this.#isReading = false
+  #wrote(journal: Journal, id: string): void {
+    if (!this.#isEntity(id)) return
+    this.#written.add(id)
+    if (!this.#isReporting) void this.#report(journal)
+  }
+
+  async #report(journal: Journal): Promise<void> {
+    this.#isReporting = true
+    // The rest of the journal's group follows in this turn.
+    await Promise.resolve()
+    while (this.#written.size > 0) {
+      const paths = [...this.#written]
+      this.#written.clear()
+      // A query sees a record only once it is acknowledged. The watchers report a fault that lasts.
+      await journal.settled?.(paths).catch(() => undefined)
+      this.add(paths)
     }
+    this.#isReporting = false
   }
 
   #isEntity(id: string): boolean {

@@ -19,6 +19,8 @@ export type PositionalPatch = readonly [position: number, ...rest: unknown[]]
 export type Patch =
   | PositionalPatch
   | readonly [kind: 'set', value: unknown]
+  /** See `FlatView.changesSince`. */
+  | readonly [kind: 'leaves', runs: readonly unknown[]]
   | readonly [kind: 'text', keptStart: number, inserted: string, keptEnd: number]
   | readonly [kind: 'list', parts: readonly ListPart[]]
   /** Null removes a field. `order` is present if adding and removing do not give the new order of the keys. */

@@ -1,6 +1,6 @@
 // Answers the requests of nodes that have watchers: what has changed, an entity's records, and who is present here.
 import { durabilityOf, liveUnavailable } from './live-node.ts'
-import { ChangeLog } from './change-log.ts'
+import { ChangeLog, presenceKey } from './change-log.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { readCommitted } from '../../cluster/commit-feed/committed-records.ts'
 import type { LiveNode } from './live-node.ts'
@@ -22,11 +22,6 @@ export function liveServerOf(node: LiveNode): LiveServer {
   const server = servers.get(node) ?? new LiveServer(node)
   servers.set(node, server)
   return server
-}
-
-/** The key of a change in who is present. No path begins like it. */
-export function presenceKey(path: string): string {
-  return `?${path}`
 }
 
 export class LiveServer {

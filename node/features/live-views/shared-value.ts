@@ -3,7 +3,7 @@ import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { pause } from '../../../runtime/time/pause.ts'
 import { ViewRound } from './view-round.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
-import type { Reading, Shown } from './view-round.ts'
+import type { Compactness, Reading, Shown } from './view-round.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Viewer } from '../../../runtime/definitions/actor.ts'
 
@@ -25,8 +25,8 @@ export interface Source {
 
 export interface Watcher {
   readonly viewer: Viewer
-  /** The client understands the patches of `compactDiff`, which views of transient state use. */
-  readonly isCompact?: boolean
+  /** Only views of transient state use it. */
+  readonly isCompact?: Compactness
   /** Takes a frame's members as JSON, or returns false if the client is too far behind. It then has to be added again. */
   send(members: string): boolean
   stalled(fault: Fault): void
@@ -132,7 +132,7 @@ export class SharedValue {
     const isChanged = version === undefined || version !== this.#version
     if (isChanged) this.#common = undefined
     this.#version = version
-    const round = new ViewRound(reading, this.#common)
+    const round = new ViewRound(reading, { common: this.#common })
     let turnEndMs = this.#clock.now() + turnMs
     for (const watcher of isChanged ? [...this.#current.keys(), ...joining] : joining) {
       const before = this.#current.get(watcher)

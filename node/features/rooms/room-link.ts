@@ -7,6 +7,7 @@ import { refAt } from '../../../runtime/messaging/ref.ts'
 import { liveUnavailable } from '../live-views/live-node.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import { askRoom, reportGone } from './edge-channel.ts'
+import { Delivery } from './delivery.ts'
 import { LinkOrder } from './link-order.ts'
 import type { Watch } from '../live-views/live-hub.ts'
 import type { Ref } from '../../../runtime/definitions/actor.ts'
@@ -24,7 +25,7 @@ const frameMs = 60_000
 /** A client's end of a connection. After `closed` or `failed` it gets no further call. */
 export interface Peer {
   opened(): void
-  deliver(data: string | Uint8Array): void
+  deliver(delivery: Delivery): void
   /** The entity has closed it. */
   closed(code: number, reason: string): void
   failed(fault: Fault): void
@@ -208,9 +209,11 @@ export class RoomLink {
         if (output.how === 'stopped' || this.#places.size === 0)
           this.#clock.after(reactivateMs, () => this.probe())
         return
-      case 'message':
-        for (const socket of output.sockets) this.#places.get(socket)?.peer.deliver(output.data)
+      case 'message': {
+        const delivery = new Delivery(output.data)
+        for (const socket of output.sockets) this.#places.get(socket)?.peer.deliver(delivery)
         return
+      }
       case 'patches':
         for (const [watch, members] of output.patches) this.#show(watch, members)
         return

@@ -2,6 +2,7 @@
 import type { Viewer } from '../../../runtime/definitions/actor.ts'
 import type { CarriedTransient } from '../../../runtime/durable/room-context.ts'
 import type { Fault } from '../../../runtime/faults/fault.ts'
+import type { Compactness } from '../live-views/view-round.ts'
 
 /** How often a thread with rooms contacts each node that holds their sockets. */
 export const beatMs = 1_000
@@ -33,7 +34,8 @@ export interface Applicant {
 export interface WatchRequest {
   readonly watch: number
   readonly viewer: Viewer
-  readonly isCompact: boolean
+  /** A room that does not know `leaves` takes it for true. */
+  readonly isCompact: Compactness
 }
 
 /** `socket` tells apart the successive sockets of one connection, and is unique within a link. */

@@ -6,8 +6,10 @@ import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Reading, Shown } from '../live-views/view-round.ts'
 import type { LinkId, RoomOutput, WatchRequest } from './room-protocol.ts'
 
-/** The least time between two views of an entity with transient state. */
+/** The least average time between two views of an entity with transient state. */
 export const transientViewMsMin = 50
+/** More than one period, so that a tick of the same period carries each view, whatever its phase. */
+const earlyMsMost = 1.5 * transientViewMsMin
 /** Patches are split into outputs of about this size. */
 const outputCharacters = 262_144
 
@@ -64,6 +66,13 @@ export class RoomViews {
     this.#alarm = outOfContext(() => this.#clock.alarm(Math.max(atMs, nowMs), () => this.publish()))
   }
 
+  /** Sends the pending view right after the room's own tick. It takes the place of the alarm's, so the rate stays. */
+  ticked(): void {
+    const dueMs = this.#earliestMs - transientViewMsMin
+    if (this.#alarm !== undefined && dueMs - this.#clock.now() <= earlyMsMost)
+      outOfContext(() => this.#clock.soon(() => this.publish()))
+  }
+
   /** Sends a pending change now. */
   publish(): void {
     if (this.#alarm === undefined) return
@@ -71,7 +80,7 @@ export class RoomViews {
     this.#alarm = undefined
     const reading = this.#source.read()
     if (reading === undefined) return
-    const round = new ViewRound(reading)
+    const round = new ViewRound(reading, { isFlat: true })
     for (const [link, watchers] of this.#watchers) {
       const patches: (readonly [number, string | Fault])[] = []
       let characters = 0
@@ -100,7 +109,7 @@ export class RoomViews {
 function patchFor(round: ViewRound, watcher: RemoteWatcher): string | Fault | undefined {
   try {
     const before = watcher.shown
-    watcher.shown = round.show(watcher.viewer)
+    watcher.shown = round.show(watcher.viewer, before)
     return round.frame(before, watcher.shown, watcher.isCompact)
   } catch (error) {
     return Fault.wrap(error, 'view-failed', 'Cannot compute a view')

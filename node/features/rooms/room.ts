@@ -19,6 +19,7 @@ import { seatMissing } from './admission.ts'
 import { resourcesClosed } from '../../../runtime/cell/cell-flags.ts'
 import { askRoom } from './edge-channel.ts'
 import { liveUnavailable } from '../live-views/live-node.ts'
+import { audienceOf } from './audience.ts'
 import { LoginAttributes } from './login-attributes.ts'
 import type { TimerChange } from '../../../runtime/contracts/commit.ts'
 import type { Viewer } from '../../../runtime/definitions/actor.ts'
@@ -32,6 +33,7 @@ import type { CarriedTransient, RoomContext } from '../../../runtime/durable/roo
 import type { Message } from '../../../runtime/protocol/call-message.ts'
 import type { Envelope } from '../../../runtime/protocol/envelope.ts'
 import type { Reading } from '../live-views/view-round.ts'
+import type { Audience } from './audience.ts'
 import type { Member } from './members.ts'
 import type { ConnectionOwner } from './room-connection.ts'
 import type { LinkId, RoomOutput, RoomRequest } from './room-protocol.ts'
@@ -55,6 +57,7 @@ class Room implements RoomContext, ConnectionOwner {
   readonly #views: RoomViews
   readonly #handles = new Map<string, RoomConnection>()
   #table: { readonly members: readonly Member[]; readonly byId: Map<string, Connection> } | undefined
+  #online: { readonly members: readonly Member[]; readonly audience: Audience } | undefined
   #session: RoomSession | undefined
   /** The last record before this session. */
   #startSeq: number
@@ -212,18 +215,26 @@ class Room implements RoomContext, ConnectionOwner {
   broadcast(message: unknown, { except }: BroadcastOptions = {}): void {
     if (except && typeof except.id !== 'string')
       throw new TypeError('except takes one connection, not an id or a list')
-    this.send(
-      this.#members.online().filter(({ id }) => id !== except?.id),
-      message,
-    )
+    const members = this.#members.all()
+    if (this.#online?.members !== members)
+      this.#online = { members, audience: audienceOf(this.#members.online()) }
+    this.#sendTo(this.#online.audience, message, except ? this.find(except.id) : undefined)
   }
 
   send(members: readonly Member[], message: unknown): void {
+    this.#sendTo(audienceOf(members), message)
+  }
+
+  #sendTo(audience: Audience, message: unknown, except?: Member): void {
     const gate = gateOf(currentMessage(this.#cell))
-    for (const [isRaw, alike] of Map.groupBy(members, (member) => member.isRaw)) {
-      const data = encodeMessage(message, isRaw)
-      for (const [link, linked] of Map.groupBy(alike, (member) => member.link))
-        this.#emit(link, { type: 'message', sockets: linked.map(({ socket }) => socket), data }, gate)
+    for (const { isRaw, links } of audience) {
+      let data: string | Uint8Array | undefined
+      for (const { link, sockets: all } of links) {
+        const sockets = link === except?.link ? all.filter((socket) => socket !== except.socket) : all
+        if (sockets.length === 0) continue
+        data ??= encodeMessage(message, isRaw)
+        this.#emit(link, { type: 'message', sockets, data }, gate)
+      }
     }
   }
 
@@ -291,6 +302,7 @@ class Room implements RoomContext, ConnectionOwner {
     const joining = this.#joining
     this.#joining = undefined
     this.#views.changed()
+    if (committed !== undefined && isTick(committed)) this.#views.ticked()
     if (committed !== undefined) this.#transient.endStreak(committed.name)
     const leaving = committed?.name === 'disconnected' ? committed.call?.connection : undefined
     if (leaving !== undefined) this.#logins.delete(leaving.id)
@@ -500,4 +512,9 @@ class Room implements RoomContext, ConnectionOwner {
     )
     return { version: this.#seq, valueFor: countedView(cell.host, cell, view) }
   }
+}
+
+/** The message of a timer that the room keeps in memory. */
+function isTick({ origin, call }: Envelope): boolean {
+  return origin?.isAsk === false && origin.receipt === undefined && call?.isExternal !== true
 }

@@ -188,6 +188,10 @@ class ModelJournal extends StoreJournal implements Journal {
     return () => {}
   }
 
+  onOwnAppend(): () => void {
+    return () => {}
+  }
+
   wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
     return this.#connection.query((model) =>
       model

@@ -117,6 +117,10 @@ export class JournalRecorder implements Journal {
     return this.#journal.onTip(listener)
   }
 
+  onOwnAppend(listener: (id: string) => void): () => void {
+    return this.#journal.onOwnAppend(listener)
+  }
+
   head(id: string): Promise<JournalHead | undefined> {
     return this.#journal.head(id)
   }

@@ -162,6 +162,11 @@ export class JournalClient implements Journal {
     throw this.#mainThreadOnly('follow the journal')
   }
 
+  /** @throws {Fault} `journal-elsewhere` */
+  onOwnAppend(): () => void {
+    throw this.#mainThreadOnly('follow the journal')
+  }
+
   async head(id: string): Promise<JournalHead | undefined> {
     return (await this.#ask(`read the records of "${id}"`, 'journal-head', { id })) ?? undefined
   }

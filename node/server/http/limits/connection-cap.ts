@@ -29,7 +29,7 @@ export class ConnectionCap {
   accepted(socket: Socket): void {
     const key = keyOf(socket)
     this.#unplaced.set(key, socket)
-    socket.once('close', () => this.#unplaced.get(key) === socket && this.#unplaced.delete(key))
+    socket.on('close', () => this.#unplaced.get(key) === socket && this.#unplaced.delete(key))
     for (const [oldestKey, oldest] of this.#unplaced) {
       if (this.#clients.size + this.#unplaced.size <= this.max + spareConnections) break
       this.#unplaced.delete(oldestKey)
@@ -43,7 +43,7 @@ export class ConnectionCap {
     if (this.isFull) return false
     this.exempt(socket)
     this.#clients.add(socket)
-    socket.once('close', () => this.#clients.delete(socket))
+    socket.on('close', () => this.#clients.delete(socket))
     return true
   }
 

@@ -14,42 +14,81 @@ export function limitFrames(
   connection: Duplex,
   isAnonymous: () => Promise<boolean>,
 ): void {
-  const memory = new Reservation()
-  let bytes = 0
-  /** Of the current message; undefined until it is large enough to matter. */
-  let sender: 'checking' | 'anonymous' | 'authenticated' | undefined
-  const refuse = (code: number, reason: string): void => {
-    socket.close(code, reason)
-    socket.terminate()
-  }
-  const identify = async (): Promise<void> => {
-    sender = 'checking'
-    socket.pause()
-    const found = (await isAnonymous().catch(() => true)) ? 'anonymous' : 'authenticated'
-    if (sender === 'checking') sender = found
-    socket.resume()
-    check()
-  }
-  const check = (): void => {
-    if (bytes <= smallRequestBytes || sender === 'checking' || connection.destroyed) return
-    if (sender === undefined) void identify()
-    else if (sender === 'anonymous' && bytes > anonymousFrameBytesMax)
-      refuse(1009, `auth-required: a frame of more than ${anonymousFrameBytesMax} bytes needs a token`)
-    else if (!memory.resize(bytes, 0, sender === 'anonymous'))
-      refuse(1013, `requests-full: ${memoryRefusal().message}`)
-  }
-  const reset = (): void => {
-    bytes = 0
-    sender = undefined
-    memory.release()
-  }
-  socket.prependListener('message', reset).on('close', reset)
-  // Control frames are not buffered. A client's has a header of 6 bytes.
-  for (const event of ['ping', 'pong'])
-    socket.on(event, (data: Buffer) => (bytes = Math.max(0, bytes - data.length - 6)))
+  const limit = new FrameLimit(socket, connection, isAnonymous)
+  limits.set(socket, limit).set(connection, limit)
+  socket.prependListener('message', reset).on('close', reset).on('ping', discount).on('pong', discount)
   // It counts a chunk before `ws` reads it, so that a completed message leaves nothing counted.
-  connection.prependListener('data', (chunk: Buffer) => (bytes += chunk.length))
-  connection.on('data', check)
+  connection.prependListener('data', count).on('data', check)
+}
+
+// All sockets share these listeners, which find their limit here.
+const limits = new WeakMap<WebSocket | Duplex, FrameLimit>()
+
+function reset(this: WebSocket): void {
+  limits.get(this)?.reset()
+}
+
+/** Control frames are not buffered. A client's has a header of 6 bytes. */
+function discount(this: WebSocket, data: Buffer): void {
+  limits.get(this)?.add(-data.length - 6)
+}
+
+function count(this: Duplex, chunk: Buffer): void {
+  limits.get(this)?.add(chunk.length)
+}
+
+function check(this: Duplex): void {
+  limits.get(this)?.check()
+}
+
+class FrameLimit {
+  #bytes = 0
+  readonly #socket: WebSocket
+  readonly #connection: Duplex
+  readonly #isAnonymous: () => Promise<boolean>
+  #memory: Reservation | undefined
+  /** Of the current message; undefined until it is large enough to matter. */
+  #sender: 'checking' | 'anonymous' | 'authenticated' | undefined
+
+  constructor(socket: WebSocket, connection: Duplex, isAnonymous: () => Promise<boolean>) {
+    this.#socket = socket
+    this.#connection = connection
+    this.#isAnonymous = isAnonymous
+  }
+
+  add(bytes: number): void {
+    this.#bytes = Math.max(0, this.#bytes + bytes)
+  }
+
+  check(): void {
+    const bytes = this.#bytes
+    if (bytes <= smallRequestBytes || this.#sender === 'checking' || this.#connection.destroyed) return
+    if (this.#sender === undefined) void this.#identify()
+    else if (this.#sender === 'anonymous' && bytes > anonymousFrameBytesMax)
+      this.#refuse(1009, `auth-required: a frame of more than ${anonymousFrameBytesMax} bytes needs a token`)
+    else if (!(this.#memory ??= new Reservation()).resize(bytes, 0, this.#sender === 'anonymous'))
+      this.#refuse(1013, `requests-full: ${memoryRefusal().message}`)
+  }
+
+  reset(): void {
+    this.#bytes = 0
+    this.#sender = undefined
+    this.#memory?.release()
+  }
+
+  #refuse(code: number, reason: string): void {
+    this.#socket.close(code, reason)
+    this.#socket.terminate()
+  }
+
+  async #identify(): Promise<void> {
+    this.#sender = 'checking'
+    this.#socket.pause()
+    const found = (await this.#isAnonymous().catch(() => true)) ? 'anonymous' : 'authenticated'
+    if (this.#sender === 'checking') this.#sender = found
+    this.#socket.resume()
+    this.check()
+  }
 }
 
 /** Closes an app's socket instead of delivering a text message with too many JSON values. */

@@ -17,15 +17,17 @@ export function countOutput(connection: Socket, onDrop: (unsentBytes: number) =>
   counted.add(connection)
   const output = new UnsentOutput(connection, onDrop)
   const write = connection.write.bind(connection) as (...args: unknown[]) => boolean
-  connection.write = (data: unknown, ...rest: unknown[]): boolean => {
-    const encoding = typeof rest[0] === 'string' ? (rest[0] as BufferEncoding) : undefined
+  connection.write = (data: unknown, second?: unknown, done?: unknown): boolean => {
+    const encoding = typeof second === 'string' ? (second as BufferEncoding) : undefined
     const isLongText = typeof data === 'string' && data.length > textCharactersMost
-    output.measure()
-    const hasRoom = write(isLongText ? Buffer.from(data, encoding) : data, ...rest)
-    memoryBudget.setOutput(output, output.wrote())
+    const wasEmpty = output.isEmpty
+    if (!wasEmpty) output.measure()
+    const hasRoom = write(isLongText ? Buffer.from(data, encoding) : data, second, done)
+    // The system takes most writes whole, and then there is nothing to count.
+    if (!wasEmpty || connection.writableLength > 0) memoryBudget.setOutput(output, output.wrote())
     return hasRoom
   }
-  connection.once('close', () => memoryBudget.setOutput(output, 0))
+  connection.on('close', () => memoryBudget.setOutput(output, 0))
 }
 
 class UnsentOutput implements BudgetedOutput {
@@ -42,6 +44,11 @@ class UnsentOutput implements BudgetedOutput {
     this.#onDrop = onDrop
   }
 
+  /** When it was last measured. */
+  get isEmpty(): boolean {
+    return this.#length === 0
+  }
+
   measure(): number {
     const length = this.#unsentLength()
     const writingBytes = length === 0 ? 0 : this.#unwrittenBytes()
@@ -55,6 +62,7 @@ class UnsentOutput implements BudgetedOutput {
 
   /** As `measure`, just after a write. */
   wrote(): number {
+    if (this.isEmpty) [this.readMs, this.#writingBytes] = [performance.now(), 0]
     this.#length = this.#unsentLength()
     this.#overheadBytes = this.#length === 0 ? 0 : this.#overheadBytes + writeOverheadBytes
     return this.#length + this.#overheadBytes

@@ -3,6 +3,7 @@
 // An entity can remove a member and store a secret in its next record. A periodic check would let that record through.
 // So where access depends on the entity itself, a check that began after the data was read precedes its delivery.
 import type { CheckOccasion } from '../../../apps/self-checks.ts'
+import type { Cancellation } from '../sockets/cancellation.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 
 /** The entity or topic whose data an open operation delivers. */
@@ -19,13 +20,13 @@ export interface Subject {
 export type AccessCheck = () => Promise<unknown> | undefined
 
 export class DeliveryGuard {
-  readonly #controller: AbortController
+  readonly #controller: Cancellation
   readonly #check: AccessCheck
   /** Deliveries for the next check. Undefined while no check is running. */
   #waiting: (() => void)[] | undefined
 
   /** @param controller is aborted when a check fails */
-  constructor(controller: AbortController, check: AccessCheck) {
+  constructor(controller: Cancellation, check: AccessCheck) {
     this.#controller = controller
     this.#check = check
   }
@@ -35,12 +36,12 @@ export class DeliveryGuard {
     if (this.#waiting !== undefined) return void this.#waiting.push(deliver)
     const checking = this.#check()
     if (checking !== undefined) this.#deliverAfter(checking, [deliver])
-    else if (!this.#controller.signal.aborted) deliver()
+    else if (!this.#controller.aborted) deliver()
   }
 
   #deliverAfter(checking: ReturnType<AccessCheck>, deliveries: readonly (() => void)[]): void {
     const release = (): void => {
-      for (const deliver of deliveries) if (!this.#controller.signal.aborted) deliver()
+      for (const deliver of deliveries) if (!this.#controller.aborted) deliver()
       const waiting = this.#waiting ?? []
       this.#waiting = undefined
       if (waiting.length > 0) this.#deliverAfter(this.#check(), waiting)

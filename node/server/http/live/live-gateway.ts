@@ -1,5 +1,7 @@
 // Serves a client's watches, live queries, presence and event feeds, limited to what the apps expose.
 import { decide, rulesFor } from '../../../apps/access-decision.ts'
+import { standingOf, stillStands } from '../../../apps/standing-decision.ts'
+import { ChannelWatcher } from './channel-watcher.ts'
 import { hash } from 'node:crypto'
 import { entityPath } from '../../../../runtime/contracts/entity-key.ts'
 import { escapeText } from '../../../../runtime/faults/escape.ts'
@@ -24,15 +26,13 @@ import { tenantRolesOf } from '../../../commands/framework/access.ts'
 import type { CheckOccasion } from '../../../apps/self-checks.ts'
 import type { Rule } from '../../../apps/access-rules.ts'
 import type { Presence } from '../../../features/live-views/live-server.ts'
-import type { SeatChannel } from '../rooms/seat.ts'
-import type { SocketSeats } from './seat-guard.ts'
+import type { StandingDecision } from '../../../apps/standing-decision.ts'
+import type { LiveChannel } from './live-channel.ts'
 import type { Subject } from './delivery-guard.ts'
-import type { Recheck } from '../login/authenticator.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { JsonObject } from '../json.ts'
 import type { LiveEntity } from '../../../features/live-views/state-replica.ts'
 import type { Node } from '../../../node.ts'
-import type { ServerFrame } from '../../../client/protocol.ts'
 import type { Computed, LiveHub, Watch } from '../../../features/live-views/live-hub.ts'
 import type { Watcher } from '../../../features/live-views/shared-value.ts'
 
@@ -40,34 +40,6 @@ import type { Watcher } from '../../../features/live-views/shared-value.ts'
 const presenceOverlapMs = 2_000
 
 export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'events'
-
-/** One open operation of a socket. */
-export interface LiveChannel extends SeatChannel {
-  readonly isCompact: boolean
-  readonly seats: SocketSeats
-  /** Whether the client has moved to another socket. */
-  hasMoved(): boolean
-  /** The client's `send` frames for this operation go to the seat. */
-  seated(seat: Seat): void
-  send(frame: ServerFrame): void
-  /** Sends the JSON members of a frame. If the client is behind, it returns false and calls `drained` later. */
-  offer(members: string, drained: () => void): boolean
-  /** Sends records as the client acknowledges them. */
-  stream(records: AsyncIterable<unknown>): Promise<void>
-  /** Makes the client connect to its next node. */
-  redirect(): void
-  /** Repeats the check periodically, and ends the operation if it throws. */
-  recheck(check: Recheck): void
-  /** Like `recheck`, for an operation that delivers one entity's data. */
-  follow(subject: Subject): void
-  /** After `follow`: resolves if the client may get what has been read so far. Otherwise the operation ends. */
-  confirmed(): Promise<void>
-  /** The room has admitted the seat. */
-  admitted(): void
-  /** Lets the client ask for a marker behind the writes so far. */
-  markable(catchUp: Watch['catchUp']): void
-  onUpdate(listener: (value: unknown) => void): void
-}
 
 export class LiveGateway {
   readonly #node: Node
@@ -78,14 +50,17 @@ export class LiveGateway {
     this.#hub = liveHubOf(node)
   }
 
-  /** Runs until the operation is aborted. @throws {Fault} `request-invalid` `auth-required` `access-denied` */
+  /**
+   * A feed of events runs until the operation is aborted. The others return once they are open, and end with it.
+   * @throws {Fault} `request-invalid` `auth-required` `access-denied`
+   */
   async serve(type: LiveType, input: JsonObject, channel: LiveChannel): Promise<void> {
     this.#requireTrust()
     if (type === 'watch-query') return await this.#watchQuery(input, channel)
     if (type === 'watch-read') return await this.#watchRead(input, channel)
     if (type === 'events') return await this.#events(input, channel)
     const { entity, entered } = await this.#accept(type, input, channel)
-    if (type === 'watch') return await this.#watch(channel, await this.#viewsOf(entity), entered)
+    if (type === 'watch') return this.#watch(channel, await this.#viewsOf(entity), entered)
     await this.#presence(entity, input, channel)
   }
 
@@ -143,16 +118,22 @@ export class LiveGateway {
       if (operation === 'watch' && tenantRolesOf(now).join() !== tenantRolesOf(entered).join())
         throw accessChanged()
     }
+    let standing: StandingDecision | undefined
     const authorize = async (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> => {
-      const onSelfReference = selfChecks.begin(occasion)
-      const rules = await decide(this.#node, {
-        caller,
-        operation,
-        path,
-        isSecondDoor,
-        onSelfReference,
-        onEntry,
-      })
+      let rules =
+        standing !== undefined && stillStands(this.#node, caller, standing) ? [standing.rule] : undefined
+      if (rules === undefined) {
+        const attempt = {
+          caller,
+          operation,
+          path,
+          isSecondDoor,
+          onSelfReference: selfChecks.begin(occasion),
+          onEntry,
+        }
+        rules = await decide(this.#node, attempt)
+        standing = standingOf(this.#node, attempt, rules)
+      }
       return operation === 'presence' ? rules : await guard.narrow(rules, caller)
     }
     const allowing = await authorize(channel.caller)
@@ -187,7 +168,7 @@ export class LiveGateway {
       signal: channel.controller.signal,
       started: (value) => channel.send({ type: 'subscribed', id: channel.id, value }),
       confirmed: () => channel.confirmed(),
-      stalled: () => this.#leaveIfCutOff(channel),
+      stalled: () => channel.leaveIfCutOff(),
     })
     await channel.stream(encoded(events))
   }
@@ -218,7 +199,7 @@ export class LiveGateway {
           ),
         ),
     }
-    await this.#watch(channel, (watcher) => {
+    this.#watch(channel, (watcher) => {
       const watch = this.#hub.watchComputed(watched, watcher)
       channel.recheck(async (caller) => {
         if ((await accept(caller)).text !== text) throw accessChanged()
@@ -235,7 +216,7 @@ export class LiveGateway {
       const hasSameRoles = await read.authorize(caller)
       if (!hasSameRoles || JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
     })
-    await this.#watch(channel, (watcher) => read.watch(watcher))
+    this.#watch(channel, (watcher) => read.watch(watcher))
   }
 
   async #presence(entity: LiveEntity, input: JsonObject, channel: LiveChannel): Promise<void> {
@@ -245,45 +226,27 @@ export class LiveGateway {
     const { forClients: data, forRoom } = await this.#readData(input['data'], entity, channel)
     const { path, definition } = entity
     if (!definition.isRoom || definition.spec.connections === undefined)
-      return await this.#listPresent(entity, { id, caller, data }, channel)
+      return this.#listPresent(entity, { id, caller, data }, channel)
     const secret = input['secret'] ? readName('secret', input['secret']) : undefined
     const edge = await roomEdgeOf(this.#node)
-    const { signal } = channel.controller
-    signal.throwIfAborted()
-    const admitted = Promise.withResolvers<void>()
-    const opened = (): void => {
-      // It precedes the messages that `connected` has sent.
-      channel.send({ type: 'subscribed', id: channel.id, value: id, isConnection: true })
-      channel.admitted()
-      admitted.resolve()
-    }
-    const seat = new Seat(this.#node, channel, {
-      entity,
-      link: edge.linkTo(path),
-      id,
-      data: forRoom,
-      secret,
-      opened,
-    })
+    channel.controller.throwIfAborted()
+    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data: forRoom, secret })
     channel.seated(seat)
-    try {
-      await unlessAborted(signal, admitted.promise)
-      await this.#listPresent(entity, { id, caller, data }, channel, seat)
-    } finally {
-      seat.leave('lost')
-    }
+    channel.atEnd(seat)
+    await unlessAborted(channel.controller, seat.admission())
+    this.#listPresent(entity, { id, caller, data }, channel, seat)
   }
 
   #readData(json: unknown, entity: LiveEntity, { caller }: LiveChannel): ReturnType<typeof readPresenceData> {
     return readPresenceData(json, entity, this.#node.apps.access.hasRole(caller, 'operate'))
   }
 
-  async #listPresent(
+  #listPresent(
     entity: LiveEntity,
     { id, caller, data }: Omit<Presence, 'joinedMs'>,
     channel: LiveChannel,
     seat?: Seat,
-  ): Promise<void> {
+  ): void {
     const { path } = entity
     const joined = liveServerOf(this.#node).join(path, {
       id,
@@ -291,51 +254,31 @@ export class LiveGateway {
       data,
       joinedMs: this.#node.runtime.host.clock.wall(),
     })
-    try {
-      const { controller } = channel
-      const update = async (json: unknown): Promise<void> => {
+    channel.atEnd({
+      end: () => {
+        if (channel.hasMoved()) clockOf(this.#node).after(presenceOverlapMs, () => joined.leave())
+        else joined.leave()
+      },
+    })
+    // A schema may be asynchronous.
+    channel.onUpdate((json) => {
+      const update = async (): Promise<void> => {
         const { forClients, forRoom } = await this.#readData(json, entity, channel)
-        if (controller.signal.aborted) return
+        if (channel.controller.aborted) return
         seat?.update(forRoom)
         joined.update(forClients)
       }
-      // A schema may be asynchronous.
-      channel.onUpdate(
-        (json) =>
-          void channel.inOrder(path, () => update(json)).catch((error: unknown) => controller.abort(error)),
-      )
-      if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
-      await this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
-    } finally {
-      if (channel.hasMoved()) clockOf(this.#node).after(presenceOverlapMs, () => joined.leave())
-      else joined.leave()
-    }
-  }
-
-  async #watch(channel: LiveChannel, start: (watcher: Watcher) => Watch, entered?: Caller): Promise<void> {
-    const { id, caller, controller } = channel
-    const { signal } = controller
-    signal.throwIfAborted()
-    const resume = (): void => (signal.aborted ? undefined : watch.resume())
-    const watch = start({
-      viewer: viewerOf(this.#node, caller, entered),
-      isCompact: channel.isCompact,
-      send: (members) => signal.aborted || channel.offer(members, resume),
-      stalled: (fault) => {
-        channel.send({ type: 'stale', id, error: fault.toJSON() })
-        this.#leaveIfCutOff(channel)
-      },
-      fail: (fault) => controller.abort(fault),
+      channel.inOrder(path, update).catch((error: unknown) => channel.controller.abort(error))
     })
-    channel.markable(watch.catchUp)
-    // `once` of node:events would keep several more closures for each open watch.
-    await new Promise((resolve) => signal.addEventListener('abort', resolve))
-    watch.end()
-    signal.throwIfAborted()
+    if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
+    this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
   }
 
-  #leaveIfCutOff(channel: LiveChannel): void {
-    if (this.#node.cluster?.mayAct === false) channel.redirect()
+  #watch(channel: LiveChannel, start: (watcher: Watcher) => Watch, entered?: Caller): void {
+    channel.controller.throwIfAborted()
+    const { watch } = new ChannelWatcher(channel, viewerOf(this.#node, channel.caller, entered), start)
+    channel.atEnd(watch)
+    channel.markable(watch.catchUp)
   }
 }
 

@@ -77,7 +77,9 @@ export async function acceptRead(
 
   function watch(watcher: Watcher): Watch {
     let current: Watch = hub.watchComputed(computed(!personalReads.has(command)), {
-      ...watcher,
+      viewer: watcher.viewer,
+      send: (members) => watcher.send(members),
+      stalled: (fault) => watcher.stalled(fault),
       fail(fault) {
         if (fault !== isPersonal) return watcher.fail(fault)
         current.end()

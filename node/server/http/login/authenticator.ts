@@ -2,6 +2,7 @@
 import { checkTooSlow } from '../../../apps/access-decision.ts'
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Fault } from '../../../../runtime/faults/fault.ts'
+import { isThenable } from '../../../../runtime/base/thenable.ts'
 import { anonymous } from '../../../commands/framework/access.ts'
 import { LoginChecks } from './login-checks.ts'
 import { mountedRequests } from '../mount/mounted-requests.ts'
@@ -78,8 +79,11 @@ export class Authenticator {
   }
 
   /** For a write on an open connection, which must not wait for the next check of `watch`. @throws {Fault} `auth-required` */
-  async confirm({ token, request }: Login, caller: Caller): Promise<void> {
-    requireSameLogin(caller, await this.authenticate(token, request))
+  confirm({ token, request }: Login, caller: Caller): Promise<void> | undefined {
+    const found = this.authenticate(token, request)
+    if (isThenable(found)) return Promise.resolve(found).then((now) => requireSameLogin(caller, now))
+    requireSameLogin(caller, found)
+    return undefined
   }
 
   /** The cookie for a token. The administrator token itself is never stored in a browser. */
@@ -141,6 +145,5 @@ function requireSameLogin(caller: Caller, now: Caller): void {
 }
 
 function isEqual(text: string, secret: Buffer): boolean {
-  const bytes = Buffer.from(text)
-  return bytes.length === secret.length && timingSafeEqual(bytes, secret)
+  return Buffer.byteLength(text) === secret.length && timingSafeEqual(Buffer.from(text), secret)
 }

@@ -11,6 +11,7 @@ import { ConnectionLimits } from './connection-limits.ts'
 import { identityOf } from './identity.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { WebSocket } from 'ws'
+import type { Delivery } from '../../../features/rooms/delivery.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Peer, RoomLink } from '../../../features/rooms/room-link.ts'
 import type { HttpContext } from '../http-context.ts'
@@ -30,7 +31,7 @@ export interface SocketTarget {
   readonly hasOwnLogin: boolean
   readonly params: Readonly<Record<string, string>>
   /** Rejects if the caller's login has ended. */
-  confirmLogin(this: void): Promise<void>
+  confirmLogin(this: void): Promise<void> | undefined
 }
 
 export class RawConnection implements Peer {
@@ -45,7 +46,7 @@ export class RawConnection implements Peer {
   readonly #waiting: (string | Uint8Array)[] = []
   /** Frames that wait for a check of the login. A check is running whenever there are any. */
   readonly #unchecked: (string | Uint8Array)[] = []
-  readonly #confirmLogin: () => Promise<void>
+  readonly #confirmLogin: () => Promise<void> | undefined
   #phase: 'joining' | 'open' | 'ended' = 'joining'
   #unanswered = 0
   /** Set when the client has gone. Its last frames are still delivered. */
@@ -91,9 +92,9 @@ export class RawConnection implements Peer {
     this.#forward()
   }
 
-  deliver(data: string | Uint8Array): void {
+  deliver(delivery: Delivery): void {
     const fault = this.#limits.slowReaderFault(this.#socket)
-    if (fault === undefined) this.#socket.send(data)
+    if (fault === undefined) delivery.sendTo(this.#socket)
     else this.closed(1013, `${fault.code}: ${fault.message}`)
   }
 

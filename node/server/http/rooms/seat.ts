@@ -2,6 +2,7 @@
 import { Fault } from '../../../../runtime/faults/fault.ts'
 import { checkNotInternal } from '../../../../runtime/messaging/validation.ts'
 import { decide } from '../../../apps/access-decision.ts'
+import { standingOf, stillStands } from '../../../apps/standing-decision.ts'
 import { requireSchema } from '../../../apps/user-payloads.ts'
 import { clockOf, liveUnavailable } from '../../../features/live-views/live-node.ts'
 import { messageName, readName } from '../client-message.ts'
@@ -9,6 +10,9 @@ import { decodePayload } from '../value-codec.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { identityOf } from './identity.ts'
 import type { WebSocket } from 'ws'
+import type { StandingDecision } from '../../../apps/standing-decision.ts'
+import type { Delivery } from '../../../features/rooms/delivery.ts'
+import type { Cancellation } from '../sockets/cancellation.ts'
 import type { ServerFrame } from '../../../client/protocol.ts'
 import type { Caller } from '../../../commands/framework/access.ts'
 import type { LiveEntity } from '../../../features/live-views/state-replica.ts'
@@ -26,11 +30,16 @@ const confirmBytes = 131_072
 export interface SeatChannel {
   readonly id: number
   readonly caller: Caller
-  readonly controller: AbortController
+  readonly controller: Cancellation
   readonly socket: WebSocket
   readonly otherReleases: OtherReleases | undefined
-  /** @throws {Fault} `auth-required` the caller's login has ended */
-  confirmLogin(): Promise<void>
+  /** Returns a promise only if the login needs one. @throws {Fault} `auth-required` the caller's login has ended */
+  confirmLogin(): Promise<void> | undefined
+  send(frame: ServerFrame): void
+  /** The room has admitted the seat. */
+  admitted(): void
+  /** No earlier message of the client to this receiver is being checked. */
+  isIdle(path: string): boolean
   /** Keeps the order with the client's other messages to this receiver. */
   inOrder(path: string, accept: () => Promise<void>): Promise<void>
   /** Ends the socket's operations that deliver this entity's data. The room itself decides on seats that are still joining. */
@@ -43,7 +52,6 @@ export interface SeatRequest {
   readonly id: string
   readonly data: unknown
   readonly secret: string | undefined
-  opened(this: void): void
 }
 
 interface SeatFrame {
@@ -56,7 +64,8 @@ interface SeatFrame {
 }
 
 export class Seat implements Peer {
-  readonly opened: () => void
+  readonly #id: string
+  #admit: (() => void) | undefined
   readonly #node: Node
   readonly #channel: SeatChannel
   readonly #entity: LiveEntity
@@ -71,12 +80,11 @@ export class Seat implements Peer {
   #framesReceived = 0
   /** One check of the login covers all frames that arrived before it began. */
   #framesWithLogin = 0
+  /** By message. Only a frame with a payload shows that its message has a schema. */
+  #allowed: Map<string, StandingDecision & { readonly hasSchema: boolean }> | undefined
 
-  constructor(node: Node, channel: SeatChannel, { entity, link, id, data, secret, opened }: SeatRequest) {
-    this.opened = () => {
-      if (this.#phase === 'joining') this.#phase = 'admitted'
-      opened()
-    }
+  constructor(node: Node, channel: SeatChannel, { entity, link, id, data, secret }: SeatRequest) {
+    this.#id = id
     this.#node = node
     this.#channel = channel
     this.#entity = entity
@@ -86,22 +94,38 @@ export class Seat implements Peer {
     this.#number = link.join({ id, ...identityOf(node, channel.caller), data, secret, isRaw: false }, this)
   }
 
+  /** Resolves once the room has admitted it. */
+  admission(): Promise<void> {
+    return new Promise((resolve) => (this.#admit = resolve))
+  }
+
+  opened(): void {
+    if (this.#phase === 'joining') this.#phase = 'admitted'
+    // It precedes the messages that `connected` has sent.
+    this.#channel.send({ type: 'subscribed', id: this.#channel.id, value: this.#id, isConnection: true })
+    this.#channel.admitted()
+    this.#admit?.()
+    this.#admit = undefined
+  }
+
+  end(): void {
+    this.leave('lost')
+  }
+
   get path(): string {
     return this.#entity.path
   }
 
   isHeldBy({ id, kind }: Caller): boolean {
     const { caller, controller } = this.#channel
-    return (
-      this.#phase === 'admitted' && !controller.signal.aborted && caller.id === id && caller.kind === kind
-    )
+    return this.#phase === 'admitted' && !controller.aborted && caller.id === id && caller.kind === kind
   }
 
   /** A frame has no reply, so one that is refused ends the seat with the reason. */
   receive(name: unknown, json: unknown, bytes: number): void {
     const { controller } = this.#channel
     const weight = Math.max(bytes, frameWeight)
-    if (controller.signal.aborted) return
+    if (controller.aborted) return
     try {
       this.#limits.countFrame(bytes)
       if (this.#backlogBytes > backlogBytesMost)
@@ -113,7 +137,8 @@ export class Seat implements Peer {
         json,
         payload: decodePayload(json, 'exact'),
       }
-      void this.#channel.inOrder(this.#entity.path, () => this.#forward(frame, weight))
+      if (this.#isAllowed(frame) && this.#channel.isIdle(this.#entity.path)) this.#pass(frame, weight)
+      else void this.#channel.inOrder(this.#entity.path, () => this.#forward(frame, weight))
     } catch (error) {
       controller.abort(error)
     }
@@ -151,11 +176,11 @@ export class Seat implements Peer {
     void this.#channel.inOrder(this.#entity.path, async () => void this.#link.leave(this.#number, reason))
   }
 
-  deliver(json: string | Uint8Array): void {
+  deliver(delivery: Delivery): void {
     const { id, socket, controller } = this.#channel
     const fault = this.#limits.slowReaderFault(socket)
     if (fault !== undefined) controller.abort(fault)
-    else if (!controller.signal.aborted) socket.send(`{"type":"data","id":${id},"value":${json as string}}`)
+    else if (!controller.aborted) delivery.sendTo(socket, id)
   }
 
   closed(code: number, reason: string): void {
@@ -178,19 +203,36 @@ export class Seat implements Peer {
 
   #report(type: 'flushed' | 'replaced'): void {
     const { id, socket, controller } = this.#channel
-    if (!controller.signal.aborted) socket.send(JSON.stringify({ type, id } satisfies ServerFrame))
+    if (!controller.aborted) socket.send(JSON.stringify({ type, id } satisfies ServerFrame))
   }
 
-  async #forward(frame: SeatFrame, weight: number): Promise<void> {
+  #isAllowed({ name, payload }: SeatFrame): boolean {
+    const known = this.#allowed?.get(name)
+    if (known === undefined || (payload !== undefined && !known.hasSchema)) return false
+    return stillStands(this.#node, this.#channel.caller, known)
+  }
+
+  /** Needs no promise, unless the login does. */
+  #pass(frame: SeatFrame, weight: number): void {
+    const confirming = this.#channel.confirmLogin()
+    if (confirming === undefined) this.#tell(frame, weight)
+    else void this.#channel.inOrder(this.#entity.path, () => this.#forward(frame, weight, confirming))
+  }
+
+  #tell({ name, payload }: SeatFrame, weight: number): void {
+    this.#link.tell(this.#number, name, payload)
+    if ((this.#unconfirmedBytes += weight) >= confirmBytes) void this.#confirm()
+  }
+
+  async #forward(frame: SeatFrame, weight: number, confirming?: Promise<void>): Promise<void> {
     try {
       if (frame.number > this.#framesWithLogin) {
         const received = this.#framesReceived
-        await this.#channel.confirmLogin()
+        await (confirming ?? this.#channel.confirmLogin())
         this.#framesWithLogin = received
       }
-      await this.#authorize(frame)
-      this.#link.tell(this.#number, frame.name, frame.payload)
-      if ((this.#unconfirmedBytes += weight) >= confirmBytes) void this.#confirm()
+      if (!this.#isAllowed(frame)) await this.#authorize(frame)
+      this.#tell(frame, weight)
     } catch (error) {
       // Later frames must not take effect without this one.
       void this.#link.leave(this.#number, 'lost')
@@ -210,9 +252,15 @@ export class Seat implements Peer {
         return
     }
     const message = { action: 'tell', name, payload } as const
-    const rules = await decide(this.#node, { caller, operation: 'message', path, message })
+    const attempt = { caller, operation: 'message', path, message } as const
+    const rules = await decide(this.#node, attempt)
     checkNotInternal(path, definition, name)
-    if (!this.#node.apps.access.hasRole(caller, 'operate')) requireSchema(path, definition, message)
+    if (!this.#node.apps.access.hasRole(caller, 'operate')) {
+      requireSchema(path, definition, message)
+      const standing = standingOf(this.#node, attempt, rules)
+      if (standing !== undefined)
+        (this.#allowed ??= new Map()).set(name, { ...standing, hasSchema: payload !== undefined })
+    }
     if (rules.length === 0)
       this.#node.apps.access.audit({
         caller,

@@ -14,6 +14,10 @@ export class Cancellation extends AbortController implements CancelSignal {
     this.#listener = undefined
   }
 
+  throwIfAborted(): void {
+    if (this.aborted) this.signal.throwIfAborted()
+  }
+
   override abort(reason?: unknown): void {
     if (this.aborted) return
     this.aborted = true

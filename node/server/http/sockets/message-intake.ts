@@ -34,6 +34,11 @@ export class MessageIntake {
     if (frame['order'] !== undefined) Promise.try(() => this.take(frame, refuse)).catch(() => undefined)
   }
 
+  /** Whether no message to this receiver is being accepted. */
+  isIdle(receiver: string): boolean {
+    return !this.#lastAccepted.has(receiver)
+  }
+
   inOrder<T>(receiver: string, accept: () => Promise<T>): Promise<T> {
     const accepting = this.#lastAccepted.get(receiver)?.then(accept) ?? accept()
     const forget = (): void => {

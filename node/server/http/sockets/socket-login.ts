@@ -86,7 +86,7 @@ export class SocketLogin {
   }
 
   /** @throws {Fault} `auth-required` the operation's token no longer gives that caller */
-  confirm({ token }: Claim, caller: Caller): Promise<void> {
+  confirm({ token }: Claim, caller: Caller): Promise<void> | undefined {
     return this.#context.authenticator.confirm({ token, request: this.#request }, caller)
   }
 

@@ -1,6 +1,6 @@
 // Writes the frames of one WebSocket, and notices when its client falls behind.
 import { toJson } from '../../../platform/json/to-json.ts'
-import { sendInParts } from './frame-parts.ts'
+import { sendInParts, sendWhole } from './frame-parts.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
 import type { ServerFrame } from '../../../client/protocol.ts'
@@ -17,7 +17,7 @@ export class SocketOutput {
   readonly #request: IncomingMessage
   readonly #onSlow: () => void
   /** Watches that have skipped a change, and get a snapshot once the client has read what was sent. */
-  readonly #behind = new Set<() => void>()
+  #behind: Set<() => void> | undefined
 
   constructor(socket: WebSocket, request: IncomingMessage, onSlow: () => void) {
     this.socket = socket
@@ -42,14 +42,14 @@ export class SocketOutput {
 
   write(text: string, flushed?: () => void): void {
     if (this.sendsParts) sendInParts(this.socket, text, flushed)
-    else this.socket.send(text, flushed)
+    else sendWhole(this.socket, text, flushed)
   }
 
   whenDrained(drained: () => void): void {
-    if (this.#behind.size === 0) {
+    if (this.#behind === undefined) {
+      const behind = (this.#behind = new Set<() => void>())
       this.#request.socket.once('drain', () => {
-        const behind = [...this.#behind]
-        this.#behind.clear()
+        this.#behind = undefined
         for (const resume of behind) resume()
       })
     }

@@ -10,6 +10,8 @@ import { socketBufferBytesMax } from './socket-output.ts'
 import { SocketSession } from './socket-session.ts'
 import { acceptSocket } from './socket-endpoints.ts'
 import { PeriodicCalls } from './periodic-calls.ts'
+import { mountedRequests } from '../mount/mounted-requests.ts'
+import { writeDirectly } from '../../../platform/websocket-frames.ts'
 import { refuseUpgrade } from '../listener.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
@@ -44,7 +46,10 @@ export class SocketServer {
       this.#route(request)
         .then((open) => {
           this.#checkCount()
-          return this.#server.handleUpgrade(request, connection, head, open)
+          return this.#server.handleUpgrade(request, connection, head, (socket) => {
+            writeDirectly(socket, connection)
+            open(socket)
+          })
         })
         .catch((error: unknown) => refuseUpgrade(connection, context.report(error)))
     })
@@ -103,6 +108,7 @@ export class SocketServer {
   #openApi(socket: WebSocket, request: IncomingMessage): SocketSession {
     const session = new SocketSession(socket, request, this.#context, () => this.#dropSlow(socket))
     session.listen()
+    dropHeaders(request)
     limitFrames(socket, request.socket, () => session.isAnonymous())
     // Browsers cannot see pings, so the API also sends a frame.
     const { nodeUrls, clients } = this.#context
@@ -144,4 +150,14 @@ export class SocketServer {
     this.dropped++
     logOf(this.#context.node, 'http').warn(`Dropped a slow client with ${unsentBytes} unsent bytes`)
   }
+}
+
+/** An open socket needs only the headers that say where it is from. A mount's request belongs to the host's own code. */
+function dropHeaders(request: IncomingMessage): void {
+  if (mountedRequests.has(request)) return
+  const kept = Object.entries(request.headers).filter(([name]) =>
+    /^(?:host|origin|x-forwarded-.*)$/.test(name),
+  )
+  request.rawHeaders = []
+  request.headers = Object.fromEntries(kept)
 }

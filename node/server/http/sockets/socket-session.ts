@@ -57,12 +57,12 @@ export class SocketSession implements MovableSession, Session {
     this.output.socket.on('message', (data: Buffer) => {
       if (this.#phase === 'disconnected') return
       try {
-        const values = new ValueCounter()
         // The values of a small request are estimated.
-        if (data.length > smallRequestBytes) values.add(data)
+        const values = data.length > smallRequestBytes ? new ValueCounter() : undefined
+        values?.add(data)
         const text = data.toString()
         if (text.startsWith('[')) return this.#receiveSend(text, data.length)
-        this.#receive(parseObject(text), { bytes: data.length, values: values.count })
+        this.#receive(parseObject(text), { bytes: data.length, values: values?.count ?? 0 })
       } catch (error) {
         if (Fault.is(error) && error.code === 'request-too-large')
           this.output.socket.close(1009, `${error.code}: ${error.message}`)
@@ -185,7 +185,7 @@ export class SocketSession implements MovableSession, Session {
     this.operations.set(id, operation)
     const memory = new Reservation()
     const trace = tracedTypes.has(type) ? context.traces?.ofFrame(type as string) : undefined
-    let hasRun = false
+    let [hasRun, isOpen] = [false, false]
     try {
       operation.begin?.()
       if (this.operations.size > socketOperationsMax) throw operationsFull()
@@ -197,10 +197,14 @@ export class SocketSession implements MovableSession, Session {
       )
       if (turn !== undefined) await turn
       // A tell must not be lost because its client has closed the socket right after sending it.
-      if (turn !== undefined && operation.awaited !== 'request') operation.controller.signal.throwIfAborted()
+      if (turn !== undefined && operation.awaited !== 'request') operation.controller.throwIfAborted()
       hasRun = true
       const value = await (trace?.run(() => operation.run()) ?? operation.run())
-      this.send({ type: 'result', id, value, codec: operation.codec })
+      if (operation.staysOpen) {
+        operation.controller.throwIfAborted()
+        isOpen = true
+        operation.controller.addEventListener('abort', this.#endSoon.bind(this, operation, memory))
+      } else this.send({ type: 'result', id, value, codec: operation.codec })
     } catch (error) {
       if (!hasRun) operation.refused?.(error)
       const { signal } = operation.controller
@@ -208,10 +212,23 @@ export class SocketSession implements MovableSession, Session {
       this.send({ type: 'error', id, error: fault.toJSON() })
     } finally {
       trace?.end()
-      memory.release()
-      this.operations.delete(id)
-      operation.end?.()
+      if (!isOpen) this.#end(operation, memory)
     }
+  }
+
+  /** Whoever aborts an operation may be in the middle of using one of its parts. */
+  #endSoon(operation: Operation, memory: Reservation): void {
+    void Promise.resolve().then(() => {
+      const fault = this.context.report(operation.controller.signal.reason, operation.caller)
+      this.#end(operation, memory)
+      this.send({ type: 'error', id: operation.id, error: fault.toJSON() })
+    })
+  }
+
+  #end(operation: Operation, memory: Reservation): void {
+    memory.release()
+    this.operations.delete(operation.id)
+    operation.end?.()
   }
 }
 

@@ -52,6 +52,10 @@ export class RemoteJournal extends StoreJournal implements Journal {
     return () => {}
   }
 
+  onOwnAppend(): () => void {
+    return () => {}
+  }
+
   /** Only entities are woken from the journal, and they run on trusted nodes. */
   wakes(): Promise<readonly WakeTime[]> {
     return Promise.resolve([])

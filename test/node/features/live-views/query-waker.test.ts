@@ -4,6 +4,7 @@ import { defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { applyPatch } from '../../../../node/client/patch.ts'
 import { system } from '../../../../node/commands/framework/access.ts'
+import { Cancellation } from '../../../../node/server/http/sockets/cancellation.ts'
 import { LiveGateway } from '../../../../node/server/http/live/live-gateway.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 
@@ -27,7 +28,7 @@ test('a write wakes every query that it affects, and no query for another value'
   await using node = await startTestNode()
   node.entities(row)
   const random = seededRandom(Number(process.env['TEST_SEED'] ?? 1))
-  const [gateway, controller] = [new LiveGateway(node), new AbortController()]
+  const [gateway, controller] = [new LiveGateway(node), new Cancellation()]
   const queries = [
     { where: { n: 99 } },
     ...wheres.flatMap((where) => shapes.map((shape) => Object.assign({ where }, shape))),
@@ -38,7 +39,7 @@ test('a write wakes every query that it affects, and no query for another value'
       .serve(
         'watch-query',
         { type: 'row', query },
-        { id: at, caller: system, controller, offer, recheck() {} },
+        { id: at, caller: system, controller, offer, recheck() {}, atEnd() {}, markable() {} },
       )
       .catch(() => {})
     return undefined
@@ -64,7 +65,7 @@ test('a write wakes every query that it affects, and no query for another value'
 test('a live query waits while its field has a type that it refuses', async () => {
   await using node = await startTestNode()
   node.entities(row)
-  const controller = new AbortController()
+  const controller = new Cancellation()
   const query = { where: { tags: { contains: 2 } } }
   const frames = []
   const offer = (members) => frames.push(JSON.parse(`{${members}}`)) > 0
@@ -73,7 +74,17 @@ test('a live query waits while its field has a type that it refuses', async () =
     .serve(
       'watch-query',
       { type: 'row', query },
-      { id: 1, caller: system, controller, offer, send, recheck() {} },
+      {
+        id: 1,
+        caller: system,
+        controller,
+        offer,
+        send,
+        recheck() {},
+        leaveIfCutOff() {},
+        atEnd() {},
+        markable() {},
+      },
     )
     .catch(() => {})
   const frameAfter = async (tags) => {

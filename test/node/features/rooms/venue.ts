@@ -49,7 +49,14 @@ export class Venue extends TestCluster {
       former.push(...nodes.splice(0, 1, name))
       users.sockets.at(-1).release()
     }
-    return { client: users.logins.clientOf(id), sockets: users.sockets, nodes, troubles, moveTo }
+    return {
+      client: users.logins.clientOf(id),
+      logins: users.logins,
+      sockets: users.sockets,
+      nodes,
+      troubles,
+      moveTo,
+    }
   }
 
   async join(id, nodes, type = 'hall') {

@@ -44,6 +44,8 @@ export abstract class Operation implements Claim {
   awaited: 'request' | 'stream' | undefined = undefined
   /** The entity or topic whose data it delivers. */
   subject: string | undefined = undefined
+  /** Set by `run`: it ends only through its controller, and keeps no suspended function meanwhile. */
+  staysOpen = false
   /** Of the values sent to the client. */
   codec: Codec | undefined = undefined
   readonly frame: JsonObject
@@ -80,7 +82,7 @@ export abstract class Operation implements Claim {
     this.controller.abort(fault)
   }
 
-  protected get socketSeats(): SocketSeats {
+  get socketSeats(): SocketSeats {
     const { seats, operations } = this.session
     return {
       holds: (path, caller) => seats.values().some((seat) => seat.path === path && seat.isHeldBy(caller)),

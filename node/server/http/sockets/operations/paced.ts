@@ -14,7 +14,7 @@ export abstract class PacedOperation extends Operation {
     this.resume?.()
   }
 
-  protected async sendStream(
+  async sendStream(
     caller: Caller,
     records: AsyncIterable<unknown>,
     shown: (record: unknown) => unknown = (record) => record,

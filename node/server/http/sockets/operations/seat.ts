@@ -2,13 +2,11 @@
 import { receiverOf } from '../../client-message.ts'
 import { WatchOperation } from './watch.ts'
 import type { Fault } from '../../../../../runtime/faults/fault.ts'
-import type { Caller } from '../../../../commands/framework/access.ts'
 import type { JsonObject } from '../../json.ts'
-import type { LiveChannel } from '../../live/live-gateway.ts'
 
 export class SeatOperation extends WatchOperation {
-  #phase: 'joining' | 'admitted' = 'joining'
-  readonly #answered = Promise.withResolvers<void>()
+  #phase: 'joining' | 'admitted' | 'ended' = 'joining'
+  #answered: PromiseWithResolvers<void> | undefined
 
   /** The room decides separately on a presence that it has not admitted yet. */
   override closedByRoom(fault: Fault): void {
@@ -17,22 +15,23 @@ export class SeatOperation extends WatchOperation {
 
   override joined(path: string): Promise<void> | undefined {
     const { type, key } = Object(this.frame['input']) as JsonObject
-    return receiverOf({ path: type, key }) === path ? this.#answered.promise : undefined
+    return receiverOf({ path: type, key }) === path && this.#phase === 'joining'
+      ? (this.#answered ??= Promise.withResolvers()).promise
+      : undefined
   }
 
   override end(): void {
-    this.#answered.resolve()
+    super.end()
+    this.#phase = 'ended'
+    this.#answered?.resolve()
     this.session.seats.delete(this.id)
   }
 
-  protected override channel(caller: Caller): LiveChannel {
-    return {
-      ...super.channel(caller),
-      admitted: () => {
-        this.#phase = 'admitted'
-        this.#answered.resolve()
-      },
-      markable: () => undefined,
-    }
+  override admitted(): void {
+    this.#phase = 'admitted'
+    this.#answered?.resolve()
+    this.#answered = undefined
   }
+
+  override markable(): void {}
 }

@@ -4,13 +4,18 @@ import { watchWindow } from '../../../../client/protocol.ts'
 import { readName } from '../../client-message.ts'
 import { asObject } from '../../json.ts'
 import { PacedOperation } from './paced.ts'
+import { WatchChannel } from './watch-channel.ts'
 import type { Caller } from '../../../../commands/framework/access.ts'
 import type { Watch } from '../../../../features/live-views/live-hub.ts'
-import type { DeliveryGuard } from '../../live/delivery-guard.ts'
-import type { LiveChannel, LiveType } from '../../live/live-gateway.ts'
+import type { DeliveryGuard, Subject } from '../../live/delivery-guard.ts'
+import type { Part } from '../../live/live-channel.ts'
+import type { LiveType } from '../../live/live-gateway.ts'
+import type { ChannelOperation } from './watch-channel.ts'
 
-export class WatchOperation extends PacedOperation {
+export class WatchOperation extends PacedOperation implements ChannelOperation {
   #guard: DeliveryGuard | undefined
+  /** The newest comes first. */
+  #parts: readonly Part[] = []
   /** Unset while a `mark` is being answered. */
   #catchUp: Watch['catchUp'] | undefined
   #onUpdate: ((value: unknown) => void) | undefined
@@ -30,8 +35,9 @@ export class WatchOperation extends PacedOperation {
     if (read !== undefined && (await context.otherReleases?.findCommand(read)) !== undefined)
       session.redirectToOtherRelease(read)
     // A stream watches the token itself.
-    const unwatch = type === 'events' ? undefined : login.watchAccess(this, caller)
-    await context.live.serve(type, input, this.channel(caller)).finally(unwatch)
+    if (type !== 'events') this.atEnd({ end: login.watchAccess(this, caller) })
+    await context.live.serve(type, input, new WatchChannel(this, session, caller))
+    this.staysOpen = type !== 'events'
   }
 
   override update(value: unknown): void {
@@ -70,50 +76,37 @@ export class WatchOperation extends PacedOperation {
     )
   }
 
-  protected channel(caller: Caller): LiveChannel {
-    const { id, controller, session } = this
-    const { context, output, intake, operations, seats } = session
-    return {
-      id,
-      caller,
-      controller,
-      socket: output.socket,
-      otherReleases: context.otherReleases,
-      hasMoved: () => session.hasMoved,
-      isCompact: this.frame['acks'] === true,
-      seats: this.socketSeats,
-      seated: (seat) => void seats.set(id, seat),
-      admitted: () => undefined,
-      confirmLogin: () => session.login.confirm(this, caller),
-      inOrder: (path, accept) => intake.inOrder(path, accept),
-      endAll(path, fault) {
-        for (const other of operations.values()) if (other.subject === path) other.closedByRoom(fault)
-      },
-      send: (frame) =>
-        output.send(
-          frame.type === 'stale'
-            ? { ...frame, error: context.report(Fault.from(frame.error), caller).toJSON() }
-            : frame,
-        ),
-      offer: (members, drained) => this.#offer(`{"id":${id},${members}}`, drained),
-      stream: (records) => this.sendStream(caller, records),
-      redirect: () => output.socket.close(1013, 'the node has no contact with its cluster'),
-      recheck: (check) => void (this.recheck = check),
-      follow: (subject) => void (this.#guard = this.follow(caller, subject)),
-      confirmed: () => new Promise((resolve) => this.#guard?.pass(resolve)),
-      markable: (catchUp) => {
-        if (this.frame['marks'] !== true) return
-        this.#catchUp = catchUp
-        output.send({ type: 'markable', id })
-      },
-      onUpdate: (listener) => {
-        this.#onUpdate = listener
-        if (this.#early !== undefined) this.update(this.#early.value)
-      },
-    }
+  /** The room has admitted the seat. */
+  admitted(): void {}
+
+  guardDeliveries(caller: Caller, subject: Subject): void {
+    this.#guard = this.follow(caller, subject)
   }
 
-  #offer(text: string, drained: () => void): boolean {
+  confirmed(): Promise<void> {
+    return new Promise((resolve) => this.#guard?.pass(resolve))
+  }
+
+  markable(catchUp: Watch['catchUp']): void {
+    if (this.frame['marks'] !== true) return
+    this.#catchUp = catchUp
+    this.session.output.send({ type: 'markable', id: this.id })
+  }
+
+  onUpdate(listener: (value: unknown) => void): void {
+    this.#onUpdate = listener
+    if (this.#early !== undefined) this.update(this.#early.value)
+  }
+
+  atEnd(part: Part): void {
+    this.#parts = this.#parts.toSpliced(0, 0, part)
+  }
+
+  override end(): void {
+    for (const part of this.#parts) part.end()
+  }
+
+  offer(text: string, drained: () => void): boolean {
     const { output } = this.session
     if (this.credit < 1) {
       this.resume = () => {
