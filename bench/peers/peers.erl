@@ -99,8 +99,9 @@ factory("1k") ->
         #{id => Index, customer => <<"ada">>, items => Items}
     end;
 factory("64k") ->
+    %% Erlang passes a pointer to a large binary. One copy for each message matches the buffer that Troupe's receiver gets.
     Bytes = binary:copy(<<7>>, 65536),
-    fun(_) -> Bytes end;
+    fun(_) -> binary:copy(Bytes) end;
 factory("mixed") ->
     [Small, Medium, Large] = [factory(Name) || Name <- ["16", "100", "1k"]],
     fun(Index) when Index rem 10 =:= 0 -> Large(Index);
