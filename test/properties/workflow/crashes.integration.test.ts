@@ -32,16 +32,27 @@ async function play(given: Program, endMs: number, crashAt: number, failure?: (t
     })),
     { atMs: given.cancelAtMs, send: () => run.ask('cancel') },
   ]
+  // An attempt that the crash has interrupted may have taken effect, although the next one is refused. An operator denies that.
+  async function decide() {
+    const { fault, steps = [] }: any = await run.ask('status').catch(() => ({}))
+    const isInterrupted = steps.some(({ status, attempts }) => status === 'failed' && attempts > 1)
+    if (crashAt === 0 || fault?.code !== 'step-uncertain' || !isInterrupted) return
+    await run.ask('resume', { forget: true })
+    await node.advance(0)
+    await decide()
+  }
   let nowMs = 0
   for (const { atMs, send } of inputs
     .filter((one) => one.atMs <= endMs)
     .toSorted((a, b) => a.atMs - b.atMs)) {
     await node.advance(atMs - nowMs)
     nowMs = atMs
+    if (atMs > 0) await decide()
     // A client repeats the one request that the crash hits.
     await send().catch(send)
   }
   await node.advance(endMs - nowMs + 10_000)
+  await decide()
   const { status, result } = await run.ask('status')
   return { commits, outcome: { status, result, effects: [...effects.values()].toSorted() } }
 }

@@ -91,6 +91,7 @@ export function bodyOf({ ops }: Program, effects: Map<string, string>): (flow: F
       },
       {
         retry: { attemptsMax: 3, delayMs: 10 },
+        needsCompensation: one.isUndone,
         ...(one.isUndone && {
           compensate: (result, { idempotencyKey }) => effects.set(idempotencyKey, `undo ${result}`),
         }),
