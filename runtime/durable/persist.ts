@@ -74,6 +74,7 @@ export function saveState(cell: Cell): Promise<void> {
  */
 export function forgetAll(cell: Cell): Promise<void> {
   const durable = durableOf(cell, 'forget')
+  cell.host.tenancy?.checkRemoval('forget', cell.path)
   if (cell.definition.isAtomic) return durable.forget()
   const { count } = durable.outbox
   if (count > 0) {

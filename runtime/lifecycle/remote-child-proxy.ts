@@ -12,6 +12,8 @@ import { spawnAndWait } from './spawn.ts'
 import { childOrderName } from '../contracts/remote-spawner.ts'
 import { timeoutMsMax } from '../protocol/ask-timeout.ts'
 import { continueStarts, markUnready } from './start-order.ts'
+import { checkSpawn } from '../cell/tenants/node-requests.ts'
+import { withScope } from '../cell/tenants/scope.ts'
 import type { ChildOptions, Directive, DirectiveRule } from '../definitions/supervision.ts'
 import type { Cell } from '../cell/cell.ts'
 import type { Exit } from '../protocol/exit.ts'
@@ -133,6 +135,9 @@ export async function startRemoteChild(
   // This generated name must be unique across the cluster.
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
+  // Such a child is a root, so it would be outside its parent's tenant.
+  const { tenancy } = host
+  if (tenancy !== undefined) withScope(tenancy.scopeAt(parent.path), () => checkSpawn(tenancy, path))
   const own = { ...childOptions, name: proxyNameOf(path) }
   const remoteParent = { proxy: `${parent.path}/${own.name}`, definition: parent.definition.name }
   const child: RemoteChild = {

@@ -30,6 +30,7 @@ import { readNotedDefaults } from './noted-defaults.ts'
 import { copyData } from '../../../runtime/base/copy-data.ts'
 import { unguardedAdvice } from '../../features/workflows/replay/author-advice.ts'
 import { unguardedStepNames } from '../../features/workflows/replay/check-replay.ts'
+import { TenantKeys } from './tenant-keys.ts'
 import type { IndexDatabase, IndexRow, IndexStore, TableChoice } from '../../features/queries/index.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../../runtime/contracts/journal.ts'
@@ -97,6 +98,7 @@ class ReleaseCheck {
   readonly #clock: Clock
   readonly #checkState: CheckOptions['checkState']
   readonly #types = new Map<string, TypeCheck>()
+  readonly #tenants: TenantKeys
   /** What the previous release has noted in each store. */
   readonly #defaults = new Map<CheckedStore, ReadonlyMap<string, Defaults>>()
   /** The first segments of the apps' declared roots. */
@@ -109,6 +111,7 @@ class ReleaseCheck {
     this.#definitions = definitions
     this.#clock = clock
     this.#checkState = checkState
+    this.#tenants = new TenantKeys(apps)
     this.#roots = new Set(
       apps.flatMap(({ singletons, perNode }) => [...singletons.keys(), ...perNode.keys()].map(typeOf)),
     )
@@ -148,6 +151,8 @@ class ReleaseCheck {
 
   findings(): ReleaseFinding[] {
     const apps = loadedApps(this.#definitions)
+    for (const [type, example, problem, count] of this.#tenants.orphans())
+      this.#checkOf(type).found.add(example, problem, count)
     for (const app of apps) {
       for (const { type, problem, hint } of looseRules(app, apps))
         this.#checkOf(type).found.note(`the app "${app.name}" will not start: ${problem}. ${hint}`, 'failure')
@@ -204,6 +209,7 @@ class ReleaseCheck {
       return add(loadProblem(error))
     }
     await this.#checkPending(definition, id, replay.deliveryState)
+    add(this.#tenants.take(definition, id, replay))
     if (!replay.hasData) return
     found.entities++
     for (const warning of (await this.#checkState?.(definition.name, replay.state)) ?? []) found.note(warning)

@@ -28,7 +28,7 @@ export function limitRequest(tenancy: Tenancy, request: NodeRequest): NodeReques
 
 /** A root would outlive its tenant's erasure, and every other tenant could reach it. @throws {Fault} `tenant-denied` */
 export function checkSpawn(tenancy: Tenancy, options: unknown): void {
-  tenancy.refuseInTenant('spawn a root', 'Use an entity, or spawn a child of one.')
+  tenancy.refuseInTenant('spawn a root', 'Use an entity, or a child of one without "place".')
   const name: unknown = typeof options === 'string' ? options : Reflect.get(Object(options) as object, 'name')
   if (typeof name === 'string') tenancy.check('spawn', name)
 }

@@ -64,7 +64,8 @@ export class Tenancy {
   scopeAt(path: string): Scope {
     const placement = this.#placementAt(path)
     if (placement === 'tenant') return { kind: 'tenant', tenant: tenantOfPath(path) }
-    return placement === 'none' || placement === undefined ? noTenant : allTenants
+    // A root with the name of a tenant's type is hidden from the tenants, but gains nothing by that.
+    return placement === 'all' || (placement === 'operators' && path.includes('/')) ? allTenants : noTenant
   }
 
   /** Undefined for a shared actor or topic. */
@@ -100,6 +101,17 @@ export class Tenancy {
     return new Fault('tenant-unknown', `There is no tenant "${escapeText(tenant, 120)}"`, {
       hint: `Check the id. A tenant exists once its "${this.table.entity}" has stored a state.`,
     })
+  }
+
+  /**
+   * Without its entity, a tenant could be founded again, and its data would pass to the new founder.
+   * @throws {Fault} `tenant-denied`
+   */
+  checkRemoval(verb: string, path: string): void {
+    if (this.isTenantEntity(path) && !this.erased.has(tenantOfPath(path)))
+      throw new Fault('tenant-denied', `Cannot ${verb} "${escapeText(path, 200)}" apart from the rest of its tenant`, {
+        hint: 'Use "troupe tenant erase", or node.admin.eraseTenant.',
+      })
   }
 
   /** For a request that may create the scope's tenant. Once it has, the code may use the rest of that tenant. */

@@ -165,6 +165,7 @@ function withErasedCount(error: unknown, erased: number): unknown {
 
 async function eraseActor(input: EraseInput, context: MainContext): Promise<Erased> {
   if (!input.status) {
+    context.node.runtime.host.tenancy?.checkRemoval('erase', input.actor)
     await context.node.apps.beforeErasure?.(input.actor)
     await withoutService(context, 'prepareOfflineErasure', input.actor)
   }

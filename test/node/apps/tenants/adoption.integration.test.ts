@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineApp, defineEntity, defineRead, startNode } from 'troupe'
 import { expect, test } from 'vitest'
+import { checkRelease } from '../../../../node/apps/release-check/check-release.ts'
+import { Definitions } from '../../../../node/platform/modules/definitions.ts'
 
 function release(hasTenants: boolean) {
   const org = defineEntity('org', {
@@ -40,6 +42,13 @@ test("its index is rebuilt, and an entity that cannot be read fails only its own
     for (const [key, text] of Object.entries({ 'acme/1': 'b', 'acme/2': 'a', 'bolt/1': 5, 'core/1': 6 }))
       await node.entity(note, key).ask('write', text)
     expect((await node.query(note)).rows.length).toBe(4)
+    await node.entity(note, 'stray/1').ask('write', 'c')
+    const definitions = new Definitions()
+    await definitions.addApp(release(true).apps[0])
+    const findings = await checkRelease(definitions, [node.runtime.host.durability], node.runtime.host)
+    expect(findings.filter(({ text }) => text.includes('has no entity'))).toMatchObject([
+      { level: 'failure', type: 'note', text: expect.stringMatching(/^1 .*stray/) },
+    ])
   }
   await using node = await startNode({ data: folder.path, apps: release(true).apps, threads: 0, log: false })
   for (const name of ['list', 'search']) {

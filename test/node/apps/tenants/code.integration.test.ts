@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
-import { globalProbe, job, probe, sharedProbe, ticket } from './desk.ts'
+import { globalProbe, job, org, probe, sharedProbe, ticket } from './desk.ts'
 import { nodeWays, sharedNodeWays, sharedWays, transactionWays, ways } from './reaches.ts'
 import { codeOf, serveDesk } from './served-desk.ts'
 
@@ -124,6 +124,12 @@ describe.each([0, 1])('with %i threads', (threads) => {
     await desk.node.entity(ticket, 'acme2/t').ask('read')
     const find = (tenant) => ann.client.call('try', { tenant, way: 'find', key: 'acme2/t' })
     expect([await find('acme2'), await find('acme')]).toEqual(['ok', 'absent'])
+  })
+
+  test("a tenant cannot start a child outside itself, or lose its entity and keep the rest", async () => {
+    expect(await inHandler(probe)({ way: 'remote child', key: 'acme/t' })).toBe('tenant-denied')
+    expect(await codeOf(desk.node.entity(org, 'acme').ask('close'))).toBe('tenant-denied')
+    expect(await codeOf(desk.node.admin.erase('org/acme'))).toBe('tenant-denied')
   })
 
   test('a run that crosses tenants is paused as after a bug, and a shared child reports to its parent', async () => {

@@ -19,6 +19,7 @@ export const org = defineEntity('org', {
   view: ({ members }, viewer) => ({ members, roles: viewer.tenantRoles }),
   on: {
     found: ({ state, metadata }) => void (state.members[metadata.caller] = 'owner'),
+    close: (self) => self.forget(),
     admit({ state }, [user, role]) {
       if (role === null) delete state.members[user]
       else state.members[user] = role

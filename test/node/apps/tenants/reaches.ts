@@ -56,6 +56,7 @@ const others = {
   kill: (ref) => ref.kill(),
   erase: (ref, { admin }) => admin.erase(ref),
   'erase tenant': (_, { admin }, key) => admin.eraseTenant(tenantOf(key)),
+  'remote child': (_, { context }) => context.start(helper, { place: 'anywhere' }),
   'shared topic': (_, { context }) => topic('news/all').publish(context, 'hello'),
   'shared entity': (_, { lookup }) => lookup('person/someone').ask('visit'),
   async widen(_, { node }, key) {
