@@ -40,9 +40,9 @@ export const workloads: Workloads = {
   },
   /** The ticket shop with four buyers on each node, and a waiting room that admits them all. */
   async tickets(report) {
-    const { entities = [] } = shop.spec
+    const { entities = [], tenants } = shop.spec
     for (const type of entities) Object.assign(queueLimits.get(type) ?? {}, { concurrency: 10_000 })
-    const apps = [defineApp({ name: 'shop', entities })]
+    const apps = [defineApp({ name: 'shop', entities, ...(tenants && { tenants }) })]
     const cluster = new SimulatedCluster()
     for (const count of sizes('3,12,25')) {
       await cluster.growTo(count, apps)

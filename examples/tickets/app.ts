@@ -3,7 +3,6 @@ import { defineApp, defineCommand, defineQueue, defineRead, defineWorkflow, Faul
 import { z } from 'zod'
 import { org, seat, seatLabels, seatPrice, wallet } from './entities.ts'
 import { payment, cancelPayment, retention, webhook } from './payment.ts'
-import type { AccessRule } from 'troupe'
 
 const waitingRoom = defineQueue('waiting-room', { concurrency: 8 })
 
@@ -14,7 +13,7 @@ export const checkout = defineWorkflow(
     const price = seatPrice * labels.length
     const parts = [
       [wallet, flow.caller ?? 'admin'],
-      ...seatKeys(flow.id, labels).map((key) => [seat, key] as const),
+      ...seatKeys(flow.tenant, labels).map((key) => [seat, key] as const),
     ] as const
     const credit = await flow.transact(
       'hold',
@@ -39,7 +38,7 @@ export const checkout = defineWorkflow(
     queue: waitingRoom,
     accepts: { start: seatLabels },
     view: ({ status, steps, fault }) => ({ status, step: steps.at(-1)?.name, problem: fault?.message }),
-    index: ({ key, input }) => ({ org: orgOf(key), seats: input }),
+    index: ({ input }) => ({ seats: input }),
     indexVersion: 1,
   },
 )
@@ -47,13 +46,13 @@ export const checkout = defineWorkflow(
 const refund = defineCommand({
   name: 'order refund',
   summary: 'Return the seats of your order for store credit.',
-  role: 'user',
+  role: 'member',
   parameters: { order: param.text('the key of the checkout') },
-  async run({ order }, { node, caller }) {
+  async run({ order }, { node, caller, tenant }) {
     const { startedBy, result } = await node.entity(checkout, order).ask('details')
     if (startedBy !== caller.id || result === undefined)
       throw new Fault('order-unknown', 'You have no such completed order')
-    const refs = seatKeys(order, result.labels).map((key) => node.entity(seat, key))
+    const refs = seatKeys(tenant, result.labels).map((key) => node.entity(seat, key))
     return await node.transact([node.entity(wallet, caller.id), ...refs], async (purse, ...seats) => {
       for (const one of seats) await one.ask('release', order)
       return await purse.ask('deposit', result.credit + result.card)
@@ -61,18 +60,28 @@ const refund = defineCommand({
   },
 })
 
+const myOrgs = defineRead({
+  name: 'org list',
+  role: 'user',
+  tenant: 'all',
+  run: async (_, { query, caller }) =>
+    (await query(org, { where: { members: { contains: caller.id } } })).rows.map(({ key }) => key),
+})
+
 /** For staff: each organization's sales, and a search for the holders of seats. They need `@duckdb/node-api`. */
 const sales = defineRead({
   name: 'sales report',
   role: 'operate',
+  tenant: 'all',
   run: (_, { sql }) => sql<{ org: string; seats: number; buyers: number }>`
-    select org, count(*) as seats, count(distinct holder) as buyers
+    select _tenant as org, count(*) as seats, count(distinct holder) as buyers
     from seat where "order" <> '' group by org order by seats desc, org limit 100`,
 })
 
 const holders = defineRead({
   name: 'holder search',
   role: 'operate',
+  tenant: 'all',
   input: z.object({ text: z.string().max(100) }),
   run: ({ text }, { sql }) => sql<{ holder: string; seat: string; credit: number }>`
     select s.holder, s._key as seat, coalesce(w.credit, 0) as credit
@@ -81,50 +90,32 @@ const holders = defineRead({
     order by s.holder collate en, seat limit 25`,
 })
 
-const seatKeys = (order: string, labels: string[]): string[] =>
-  labels.map((label) => `${orgOf(order)}/${label}`)
-const orgOf = (key: string): string => key.split('/')[0] ?? ''
-
-const isMember: NonNullable<AccessRule['allows']> = async ({ caller, key, entity }) =>
-  (await entity(org, orgOf(key)).ask('members')).includes(caller.id)
+const seatKeys = (tenant: string, labels: string[]): string[] => labels.map((label) => `${tenant}/${label}`)
 
 export const app = defineApp({
   name: 'tickets',
-  entities: [org, seat, wallet, checkout, payment, waitingRoom],
-  commands: [refund, webhook, sales, holders],
+  tenants: {
+    entity: org,
+    roles: { member: {}, owner: { includes: ['member'] } },
+    roleOf: ({ members }, id) => (members[0] === id ? 'owner' : members.includes(id) ? 'member' : undefined),
+  },
+  entities: [org, seat, { definition: wallet, tenant: 'none' }, checkout, payment, waitingRoom],
+  commands: [refund, webhook, myOrgs, sales, holders],
   web: { dir: new URL('./dist', import.meta.url) },
   access: {
     org: [
-      {
-        role: 'user',
-        watch: true,
-        presence: true,
-        query: ({ caller }) => ({ members: { contains: caller.id } }),
-        allows: isMember,
-      },
-      { role: 'user', messages: ['found'], allows: ({ key }) => /^[a-z0-9-]{1,40}$/.test(key) },
-      {
-        role: 'user',
-        messages: ['invite', 'remove'],
-        allows: async ({ caller, key, entity }) => (await entity(org, key).ask('members'))[0] === caller.id,
-      },
+      { role: 'user', tenant: 'any', messages: ['found'], allows: ({ key }) => /^[a-z0-9-]{1,40}$/.test(key) },
+      { role: 'member', watch: true, presence: true },
+      { role: 'owner', messages: ['invite', 'remove'] },
     ],
-    seat: {
-      role: 'user',
-      async query({ caller, query }) {
-        const { rows } = await query(org, { where: { members: { contains: caller.id } } })
-        return { org: { in: rows.map(({ key }) => key) } }
-      },
-      allows: isMember,
-    },
+    seat: { role: 'member', query: true },
     wallet: { role: 'user', watch: true, allows: ({ caller, key }) => key === caller.id },
     checkout: {
-      role: 'user',
+      role: 'member',
       messages: ['start', 'cancel', 'ended'],
       watch: true,
       query: ({ caller }) => ({ startedBy: caller.id }),
-      allows: async (request) =>
-        request.key.split('/')[1] === encodeURIComponent(request.caller.id) && (await isMember(request)),
+      allows: ({ caller, key }) => key.split('/')[1] === encodeURIComponent(caller.id),
     },
   },
 })

@@ -16,9 +16,7 @@ export const org = defineEntity('org', {
   index: ({ members }) => ({ members }),
   indexVersion: 1,
   accepts: { invite: z.string().min(1).max(100), remove: z.string() },
-  readOnly: ['members'],
   on: {
-    members: ({ state }) => state.members,
     found({ state, metadata }) {
       if (state.members.length > 0) throw new Fault('org-taken', 'This name is taken')
       state.members = [metadata['caller'] ?? 'admin']
@@ -34,7 +32,7 @@ export const org = defineEntity('org', {
 
 /** Its key is `ORG/LABEL`. */
 export const seat = defineEntity('seat', {
-  state: (key: string) => ({ org: key.split('/')[0], order: '', holder: '' }),
+  state: () => ({ order: '', holder: '' }),
   columns: {},
   index: (state) => (state.order === '' ? undefined : state),
   indexVersion: 1,
@@ -51,6 +49,7 @@ export const seat = defineEntity('seat', {
   },
 })
 
+/** All organizations share it, so credit from one pays in another. */
 export const wallet = defineEntity('wallet', {
   state: () => ({ credit: 0 }),
   columns: {},

@@ -39,6 +39,7 @@ export const webhook = defineCommand({
   name: 'payment report',
   summary: "Receive the provider's result for a charge.",
   role: 'public',
+  tenant: 'all', // the signature shows that the provider has named the order
   http: { method: 'POST', path: '/payment/report' },
   parameters: { event: param.text('the event, as JSON'), signature: param.text('its HMAC') },
   async run({ event, signature }, { node }) {

@@ -39,7 +39,7 @@ export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; 
   },
 
   async workload({ as, random, sleep, state }) {
-    as('bob').watchQuery('seat', { where: { org: 'opera' } })
+    as('bob').watchQuery('seat', { tenant: 'opera' })
     as('fay').entity('org', 'opera').watch()
     const buy = async (user: string, org: string, number: number): Promise<void> => {
       await sleep(random.integer(12_000))
@@ -53,7 +53,7 @@ export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; 
         await sleep(random.integer(1_500)).then(() => order.ask('cancel', 'changed my mind', patiently))
       if ((await order.result().catch(expected)) === undefined) return
       if (random.integer(3) === 0)
-        await as(user).call('order refund', { order: key }, { idempotencyKey: key, ...patiently })
+        await as(user).call('order refund', { tenant: org, order: key }, { idempotencyKey: key, ...patiently })
       else state.tickets.push(...labels.map((label) => `${org}/${label} ${user}`))
     }
     await Promise.all(
@@ -73,10 +73,8 @@ export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; 
       'The money does not add up',
     )
     assert.equal((await node.query(checkout)).rows.length, 50)
-    assert.deepEqual(
-      (await as('eve').query('seat', { where: { org: 'opera' } })).rows,
-      [],
-      'A tenant sees another',
-    )
+    const { rows } = await as('eve').query('seat', { tenant: 'circus' })
+    assert.ok(rows.every(({ key }) => key.startsWith('circus/')), 'A tenant sees another')
+    await assert.rejects(as('eve').query('seat', { tenant: 'opera' }), { code: 'access-denied' })
   },
 }

@@ -1,14 +1,10 @@
 import { expect, test } from 'vitest'
-import { defineApp } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { app } from '../../examples/tickets/app.ts'
 import { seat, wallet } from '../../examples/tickets/entities.ts'
 
 test("the shop's report and search", async () => {
-  const commands = app.spec.commands?.filter(({ isRead }) => isRead === true) ?? []
-  await using node = await startTestNode({
-    apps: [defineApp({ name: 'reports', entities: [seat, wallet], commands })],
-  })
+  await using node = await startTestNode({ apps: [app] })
   for (const [key, caller] of Object.entries({ 'opera/A1': 'Müller', 'opera/A2': 'Müller', 'zoo/A1': 'Äbi' }))
     await node.entity(seat, key).ask('hold', 'order', { metadata: { caller } })
   await node.entity(wallet, 'Äbi').ask('deposit', 5)

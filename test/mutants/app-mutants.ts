@@ -16,7 +16,7 @@ export const appMutants = [
     also: {
       file: 'examples/tickets/app.ts',
       find: '    const price =',
-      plant: "for (const key of seatKeys(flow.id, labels)) await flow.ask(seat, key, 'check')\nconst price =",
+      plant: "for (const key of seatKeys(flow.tenant, labels)) await flow.ask(seat, key, 'check')\nconst price =",
     },
     seenAs: /deep-equal|no longer has this seat|Cannot undo "hold"/,
   },
@@ -62,16 +62,10 @@ export const appMutants = [
     seenAs: /fay's watch/,
   },
   {
-    name: 'a query ignores allows',
-    file: 'node/apps/access-decision.ts',
-    find: 'rule?.allows &&',
-    plant: 'undefined &&',
-    // The rule's `query` function alone would hide the other tenant's seats too.
-    also: {
-      file: 'examples/tickets/app.ts',
-      find: '{ org: { in: rows.map(({ key }) => key) } }',
-      plant: '{}',
-    },
+    name: 'a query ignores its tenant',
+    file: 'node/features/queries/plan/query-plan.ts',
+    find: 'compared.unshift([tenantField, tenant])',
+    plant: 'void 0',
     seenAs: /A tenant sees another/,
   },
 ]

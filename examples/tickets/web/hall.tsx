@@ -9,7 +9,7 @@ import type { ReactNode } from 'react'
 const labels = 'ABCDEFGH'.split('').flatMap((row) => Array.from({ length: 10 }, (_, n) => `${row}${n}`))
 
 export function Hall({ org, me, seatPrice }: { org: string; me: string; seatPrice: number }): ReactNode {
-  const { value: seats, error } = useQuery(client, 'seat', { where: { org } })
+  const { value: seats, error } = useQuery(client, 'seat', { tenant: org })
   const wallet = useEntity(client, 'wallet', me).value
   const holders = new Map(seats?.rows.map(({ key, fields }) => [key.split('/')[1], fields.holder]))
   const [clicked, setClicked] = useState<string[]>([])

@@ -14,7 +14,7 @@ const statusTexts: Record<string, string> = {
 
 export function Orders({ org, withSeats }: { org: string; withSeats: ReadonlySet<string> }): ReactNode {
   const { value, error } = useQuery(client, 'checkout', {
-    where: { org },
+    tenant: org,
     orderBy: 'startedAt',
     descending: true,
     limit: 100,
@@ -27,7 +27,7 @@ export function Orders({ org, withSeats }: { org: string; withSeats: ReadonlySet
         {value?.rows.map(({ key, fields }) => (
           <li key={key}>
             <b>{fields.seats?.join(', ')}</b>
-            <Progress order={key} hasSeats={withSeats.has(key)} />
+            <Progress org={org} order={key} hasSeats={withSeats.has(key)} />
           </li>
         ))}
       </ul>
@@ -35,7 +35,7 @@ export function Orders({ org, withSeats }: { org: string; withSeats: ReadonlySet
   )
 }
 
-function Progress({ order, hasSeats }: { order: string; hasSeats: boolean }): ReactNode {
+function Progress({ org, order, hasSeats }: { org: string; order: string; hasSeats: boolean }): ReactNode {
   const { value, error } = useEntity(client, 'checkout', order)
   const [run, problem] = useAction()
   if (!value) return <span>{error?.message}</span>
@@ -45,7 +45,7 @@ function Progress({ order, hasSeats }: { order: string; hasSeats: boolean }): Re
   const cancel = (): void =>
     run(client.entity('checkout', order).ask('cancel', 'by the buyer', { retry: true }))
   const refund = (): void =>
-    run(client.call('order refund', { order }, { idempotencyKey: order, retry: true }))
+    run(client.call('order refund', { tenant: org, order }, { idempotencyKey: order, retry: true }))
   return (
     <>
       <span>{statusTexts[status] ?? value.problem ?? status}</span>

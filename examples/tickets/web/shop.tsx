@@ -1,6 +1,6 @@
 // The user's organizations and their members.
 import { useState } from 'react'
-import { useEntity, useQuery } from 'troupe/react'
+import { useEntity, useRead } from 'troupe/react'
 import { client } from './client.ts'
 import { Hall } from './hall.tsx'
 import { Login } from './login.tsx'
@@ -8,14 +8,12 @@ import { useAction } from './use-action.ts'
 import type { ReactNode } from 'react'
 
 export function Shop(): ReactNode {
-  // The access rule narrows this query to the caller's organizations.
-  const { value, status, error } = useQuery(client, 'org')
+  const { value: names, status, error } = useRead(client, 'org list', {})
   const [chosen, setChosen] = useState('')
   const [run, problem] = useAction()
   if (error?.code === 'auth-required') return <Login />
-  if (value === undefined) return <p role="status">{error?.message ?? 'Loading…'}</p>
+  if (names === undefined) return <p role="status">{error?.message ?? 'Loading…'}</p>
 
-  const names = value.rows.map(({ key }) => key)
   const org = names.includes(chosen) ? chosen : names[0]
   const found = async (name: string): Promise<void> => {
     await client.entity('org', name).ask('found')

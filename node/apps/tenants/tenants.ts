@@ -6,11 +6,12 @@ import { checkTenantId, isTenantId } from '../../../runtime/contracts/tenant-key
 import { compiled } from '../../../runtime/definitions/definition.ts'
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { withTenantRoles } from '../../commands/framework/access.ts'
-import { throughOwnerChanges } from '../../features/changes/owner-changes.ts'
+import { mayPass, throughOwnerChanges } from '../../features/changes/owner-changes.ts'
 import { liveHubOf } from '../../features/live-views/live-hub.ts'
 import { queryTimeoutMsDefault } from '../../features/queries/index.ts'
 import { tombstone } from '../../features/tenants/tombstone.ts'
 import { operatorApps } from './tenants-spec.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
 import type { Scope } from '../../../runtime/cell/tenants/scope.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Access, AccessRequest, Admission, Caller } from '../../commands/framework/access.ts'
@@ -124,6 +125,13 @@ export class Tenants {
         liveHubOf(this.#node).stateOf(entity, loans),
       )
       return state === undefined ? undefined : use(state)
+    } catch (error) {
+      if (!Fault.is(error) || !mayPass(error)) throw error
+      // The request has had no effect, so callers and stored work may repeat it as after any outage of the cluster.
+      throw new Fault('records-unavailable', `Cannot check the tenant. ${error.message}`, {
+        hint: 'Retry. If this lasts, check "nodes" and "mirrors".',
+        cause: error,
+      })
     } finally {
       for (const end of loans) end()
     }
