@@ -104,7 +104,12 @@ export const app = defineApp({
   web: { dir: new URL('./dist', import.meta.url) },
   access: {
     org: [
-      { role: 'user', tenant: 'any', messages: ['found'], allows: ({ key }) => /^[a-z0-9-]{1,40}$/.test(key) },
+      {
+        role: 'user',
+        tenant: 'any',
+        messages: ['found'],
+        allows: ({ key }) => /^[a-z0-9-]{1,40}$/.test(key),
+      },
       { role: 'member', watch: true, presence: true },
       { role: 'owner', messages: ['invite', 'remove'] },
     ],

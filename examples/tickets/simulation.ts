@@ -53,7 +53,11 @@ export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; 
         await sleep(random.integer(1_500)).then(() => order.ask('cancel', 'changed my mind', patiently))
       if ((await order.result().catch(expected)) === undefined) return
       if (random.integer(3) === 0)
-        await as(user).call('order refund', { tenant: org, order: key }, { idempotencyKey: key, ...patiently })
+        await as(user).call(
+          'order refund',
+          { tenant: org, order: key },
+          { idempotencyKey: key, ...patiently },
+        )
       else state.tickets.push(...labels.map((label) => `${org}/${label} ${user}`))
     }
     await Promise.all(
@@ -74,7 +78,10 @@ export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; 
     )
     assert.equal((await node.query(checkout)).rows.length, 50)
     const { rows } = await as('eve').query('seat', { tenant: 'circus' })
-    assert.ok(rows.every(({ key }) => key.startsWith('circus/')), 'A tenant sees another')
+    assert.ok(
+      rows.every(({ key }) => key.startsWith('circus/')),
+      'A tenant sees another',
+    )
     await assert.rejects(as('eve').query('seat', { tenant: 'opera' }), { code: 'access-denied' })
   },
 }

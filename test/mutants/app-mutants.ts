@@ -16,7 +16,8 @@ export const appMutants = [
     also: {
       file: 'examples/tickets/app.ts',
       find: '    const price =',
-      plant: "for (const key of seatKeys(flow.tenant, labels)) await flow.ask(seat, key, 'check')\nconst price =",
+      plant:
+        "for (const key of seatKeys(flow.tenant, labels)) await flow.ask(seat, key, 'check')\nconst price =",
     },
     seenAs: /deep-equal|no longer has this seat|Cannot undo "hold"/,
   },

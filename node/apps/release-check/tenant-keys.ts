@@ -19,11 +19,16 @@ export class TenantKeys {
 
   constructor(apps: readonly App[]) {
     const spec = apps.find(hasTenants)?.spec.tenants
-    this.#tenancy = spec && new Tenancy({ current: undefined, services: undefined }, tenantTableOf(spec, apps))
+    this.#tenancy =
+      spec && new Tenancy({ current: undefined, services: undefined }, tenantTableOf(spec, apps))
   }
 
   /** Notes an entity. Returns a problem if it has a stored message that its code could no longer send. */
-  take({ name: type }: ActorDefinition, path: string, { hasData, deliveryState }: Replay): Problem | undefined {
+  take(
+    { name: type }: ActorDefinition,
+    path: string,
+    { hasData, deliveryState }: Replay,
+  ): Problem | undefined {
     const tenancy = this.#tenancy
     if (tenancy === undefined) return undefined
     const scope = tenancy.scopeAt(path)
@@ -38,7 +43,9 @@ export class TenantKeys {
     const crossing = [...deliveryState.unacked.values()]
       .flat()
       .find(({ to, name }) => name !== 'childEnded' && !tenancy.reaches(scope, to))
-    return crossing && { level: 'failure', claim: 'have a stored message for another tenant', detail: crossing.to }
+    return (
+      crossing && { level: 'failure', claim: 'have a stored message for another tenant', detail: crossing.to }
+    )
   }
 
   /** Call after the last `take`. */

@@ -109,9 +109,13 @@ export class Tenancy {
    */
   checkRemoval(verb: string, path: string): void {
     if (this.isTenantEntity(path) && !this.erased.has(tenantOfPath(path)))
-      throw new Fault('tenant-denied', `Cannot ${verb} "${escapeText(path, 200)}" apart from the rest of its tenant`, {
-        hint: 'Use "troupe tenant erase", or node.admin.eraseTenant.',
-      })
+      throw new Fault(
+        'tenant-denied',
+        `Cannot ${verb} "${escapeText(path, 200)}" apart from the rest of its tenant`,
+        {
+          hint: 'Use "troupe tenant erase", or node.admin.eraseTenant.',
+        },
+      )
   }
 
   /** For a request that may create the scope's tenant. Once it has, the code may use the rest of that tenant. */

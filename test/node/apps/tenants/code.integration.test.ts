@@ -126,7 +126,7 @@ describe.each([0, 1])('with %i threads', (threads) => {
     expect([await find('acme2'), await find('acme')]).toEqual(['ok', 'absent'])
   })
 
-  test("a tenant cannot start a child outside itself, or lose its entity and keep the rest", async () => {
+  test('a tenant cannot start a child outside itself, or lose its entity and keep the rest', async () => {
     expect(await inHandler(probe)({ way: 'remote child', key: 'acme/t' })).toBe('tenant-denied')
     expect(await codeOf(desk.node.entity(org, 'acme').ask('close'))).toBe('tenant-denied')
     expect(await codeOf(desk.node.admin.erase('org/acme'))).toBe('tenant-denied')
