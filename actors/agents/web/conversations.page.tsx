@@ -17,6 +17,7 @@ import {
   client,
   useCommand,
   useUrlState,
+  UserName,
 } from 'troupe/inspector'
 import './agents.css'
 import { formatUsd } from '../../gateway/web/index.ts'
@@ -132,7 +133,8 @@ function Turn({ turn, send }: { turn: AgentTurn; send: Send }) {
                 <Code>{`${tool} ${input}${result === undefined ? '' : `\n→ ${result}`}`}</Code>
                 {decision && (
                   <p className="muted">
-                    {decision.isApproved ? 'Approved' : 'Denied'} by {decision.by}. {decision.reason}
+                    {decision.isApproved ? 'Approved' : 'Denied'} by <UserName id={decision.by} />.{' '}
+                    {decision.reason}
                   </p>
                 )}
               </div>

@@ -12,6 +12,7 @@ import {
   call,
   formatTime,
   useCommand,
+  UserName,
 } from 'troupe/inspector'
 import { useLive } from './parts.tsx'
 import { sittingsOf } from './sittings.ts'
@@ -63,7 +64,7 @@ export function History({ id }: { id: string }): ReactNode {
             cell: ({ version, edits }) => (edits === 1 ? version : `${version} (${edits} edits)`),
           },
           { title: 'Time', cell: ({ atMs }) => formatTime(atMs) },
-          { title: 'Author', cell: ({ author }) => author },
+          { title: 'Author', cell: ({ author }) => <UserName id={author} /> },
           { title: 'Device', cell: ({ deviceName }) => deviceName },
           { title: 'Actions', cell: actions },
         ]}

@@ -19,6 +19,7 @@ import {
   navigate,
   useCommand,
   useUrlState,
+  UserName,
 } from 'troupe/inspector'
 import { verifyInclusion } from '../verify/verifier.ts'
 import { useAsync } from './use-async.ts'
@@ -56,7 +57,7 @@ export function Entries(): ReactNode {
     },
     { title: 'Time', cell: (entry) => formatTime(entry.at) },
     { title: 'Kind', cell: (entry) => entry.kind },
-    { title: 'By', cell: (entry) => entry.actor },
+    { title: 'By', cell: (entry) => <UserName id={entry.actor} /> },
     { title: 'Subject', cell: (entry) => entry.subject },
     {
       title: 'Outcome',

@@ -20,6 +20,7 @@ import {
   TableCard,
   Tabs,
   Warnings,
+  UserName,
 } from 'troupe/inspector'
 import { call, useCommand } from './commands.ts'
 import { Dag } from './dag.tsx'
@@ -163,7 +164,7 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
             cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
           },
           { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
-          { title: 'Author', cell: ({ author }) => author },
+          { title: 'Author', cell: ({ author }) => <UserName id={author} /> },
           { title: 'Change', cell: ({ message }) => message },
         ]}
       />

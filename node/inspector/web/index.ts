@@ -23,6 +23,7 @@ export { Empty, ErrorNotice, Loaded, Loading, Notice, Warnings } from './compone
 export { Table, TableCard } from './components/table.tsx'
 export { Tabs } from './components/tabs.tsx'
 export { toast } from './components/toasts.tsx'
+export { UserName } from './components/user-name.tsx'
 export { Chart, Editor, Graph, Terminal } from './widgets/lazy.tsx'
 export type { Column } from './components/table.tsx'
 export type { Tone } from './components/display.tsx'
