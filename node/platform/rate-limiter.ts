@@ -1,4 +1,5 @@
 // Limits a rate by key, in bounded memory.
+import { BoundedMap } from '../../runtime/base/bounded-map.ts'
 
 /** Keys that a rate limiter tracks. One more evicts the least recently used. */
 const rateKeysMaxDefault = 100_000
@@ -24,13 +25,14 @@ export class RateLimiter {
   readonly #clock: { now(): number }
   readonly #rate: RateLimit
   /** Least recently used first. */
-  readonly #buckets = new Map<string, Bucket>()
+  readonly #buckets: BoundedMap<string, Bucket>
 
   /** @param clock usually `app.clock` */
   constructor(clock: { now(): number }, rate: RateLimit) {
     this.#clock = clock
     this.#rate = rate
     this.limit = rate.limit
+    this.#buckets = new BoundedMap(Math.max(1, rate.keysMax ?? rateKeysMaxDefault))
   }
 
   /** Counts an attempt, or returns false if none is left. */
@@ -71,10 +73,10 @@ export class RateLimiter {
     return bucket.used > 0 ? bucket : undefined
   }
 
+  /** Drops the oldest keys that have all their attempts again. */
   #evict(nowMs: number): void {
-    const { keysMax = rateKeysMaxDefault } = this.#rate
-    for (const key of this.#buckets.keys()) {
-      if (this.#buckets.size < keysMax && this.#current(key, nowMs) !== undefined) return
+    for (let key = this.#buckets.oldestKey; key !== undefined; key = this.#buckets.oldestKey) {
+      if (this.#current(key, nowMs) !== undefined) return
       this.#buckets.delete(key)
     }
   }

@@ -20,12 +20,15 @@ export interface PendingRequest {
 }
 
 interface Entry {
-  readonly waiting: PendingRequest
+  /** Emptied at the removal. The tables that a Map has outgrown keep their entries alive until a full collection. */
+  waiting: PendingRequest
   /** The runtime that the request was last sent to. */
   thread: number
   /** The runtime to which that one has passed the request. Either may answer. */
   successor: number | undefined
 }
+
+const removed: PendingRequest = { settle() {}, refuse() {} }
 
 export class ReplyTable {
   readonly #open = new Map<number, Entry>()
@@ -96,11 +99,13 @@ export class ReplyTable {
    */
   take(id: number, from: number = 0): PendingRequest | undefined {
     const waiting = this.peek(id, from)
-    if (waiting !== undefined) this.#open.delete(id)
+    if (waiting !== undefined) this.delete(id)
     return waiting
   }
 
   delete(id: number): void {
+    const open = this.#open.get(id)
+    if (open !== undefined) open.waiting = removed
     this.#open.delete(id)
   }
 

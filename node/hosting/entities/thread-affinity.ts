@@ -1,4 +1,5 @@
 // Reactivates an entity on its previous thread, so that its messages cannot overtake those of its previous incarnation.
+import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 
 /** How long affinity lasts after passivation; long enough for in-flight messages and any moves that delay them. */
 export const affinityMsMax = 60_000
@@ -11,7 +12,7 @@ interface Pin {
 }
 
 export class ThreadAffinity {
-  readonly #byPath = new Map<string, Pin>()
+  readonly #byPath = new BoundedMap<string, Pin>(affinitiesMax)
 
   get count(): number {
     return this.#byPath.size
@@ -19,12 +20,11 @@ export class ThreadAffinity {
 
   /** Records a passivation. */
   note(path: string, thread: number, nowMs: number): void {
-    this.#byPath.delete(path)
-    this.#byPath.set(path, { thread, untilMs: nowMs + affinityMsMax })
+    this.#byPath.refresh(path, { thread, untilMs: nowMs + affinityMsMax })
     // Insertion order is expiry order. Prune up to two entries per insert so that expired ones do not accumulate.
-    let budget = 2
-    for (const [oldest, { untilMs }] of this.#byPath) {
-      if (budget-- === 0 || (untilMs > nowMs && this.#byPath.size <= affinitiesMax)) return
+    for (let budget = 2; budget > 0; budget--) {
+      const oldest = this.#byPath.oldestKey ?? path
+      if (this.get(oldest, nowMs) !== undefined) return
       this.#byPath.delete(oldest)
     }
   }

@@ -24,7 +24,8 @@ const newSliceWeight = 0.1
 interface Waiting {
   readonly sinceMs: number
   readonly connection: object
-  readonly start: () => void
+  /** Emptied at the start. The tables that a Set has outgrown keep their entries alive until a full collection. */
+  start: (() => void) | undefined
 }
 
 export class RequestQueue {
@@ -85,7 +86,8 @@ export class RequestQueue {
     for (const waiting of this.#waiting) {
       this.#waiting.delete(waiting)
       this.#oldestSinceMs = waiting.sinceMs
-      waiting.start()
+      waiting.start?.()
+      waiting.start = undefined
       slice.started++
       // A tick that is queued from a microtask runs once the request has nothing left to do at once.
       await new Promise<void>((resolve) => process.nextTick(resolve))
