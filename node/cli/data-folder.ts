@@ -86,9 +86,9 @@ async function commandsIn(
     .filter(({ name }) => name !== 'help' && name !== 'exit')
 }
 
-const reworking = new Set(['migrate', 'erase', 'dead discard', 'journal compact'])
+const reworking = new Set(['migrate', 'erase', 'tenant erase', 'dead discard', 'journal compact'])
 /** Their risk is high, but they only show or rework stored data, and would report success for a new folder. */
-const needingData = new Set(['export', 'sql', 'stuck ls', ...reworking])
+const needingData = new Set(['export', 'tenant export', 'sql', 'stuck ls', ...reworking])
 
 /** An app may declare a lower risk for a change that needs no audit. */
 function mayChange(command: Command): boolean {

@@ -25,7 +25,12 @@ export function tenantOfPath(path: string): string {
 
 export function isTenantId(id: unknown): id is string {
   return (
-    typeof id === 'string' && id !== '' && id.length <= tenantIdMax && !id.includes('/') && id.isWellFormed()
+    typeof id === 'string' &&
+    id !== '' &&
+    id === id.trim() &&
+    id.length <= tenantIdMax &&
+    !id.includes('/') &&
+    id.isWellFormed()
   )
 }
 
@@ -36,8 +41,8 @@ export function checkTenantId(id: unknown, attempt: string): string {
     throw new Fault('argument-missing', `Cannot ${attempt}: "tenant" is missing`, {
       hint: "Add the tenant's id.",
     })
-  const given = typeof id === 'string' ? `"${escapeText(id, 120)}"` : `a ${typeof id}`
+  const given = typeof id === 'string' ? `"${escapeText(id, 120)}"` : `a value of the type ${typeof id}`
   throw new Fault('argument-invalid', `Cannot ${attempt}: ${given} is not the id of a tenant`, {
-    hint: `An id has 1 to ${tenantIdMax} characters, and no "/".`,
+    hint: `An id has 1 to ${tenantIdMax} characters, no "/", and no space at either end.`,
   })
 }

@@ -145,10 +145,10 @@ export class ActorGateway {
     const allowed = names.filter((_, index) => checks[index]?.status === 'fulfilled')
     if (allowed.length === 0) throw (checks[0] as PromiseRejectedResult).reason
     const { tenancy } = this.#node.runtime.host
-    const asksItself = selfChecks.isUsed || allowed.some((one) => tenancy?.isTenantEntity(one) === true)
+    const checksDeliveries = selfChecks.isUsed || allowed.some((one) => tenancy?.tenantAt(one) !== undefined)
     accepted({
       path: allowed.at(-1) ?? name,
-      decidesAccess: (now) => asksItself || guard.mustAskRoom(now),
+      decidesAccess: (now) => checksDeliveries || guard.mustAskRoom(now),
       mayOvertake: true,
       recheck: (now, occasion) => Promise.all(allowed.map((one) => check(one, now, occasion))),
     })

@@ -9,7 +9,7 @@ import type { Caller } from '../../../commands/framework/access.ts'
 /** The entity or topic whose data an open operation delivers. */
 export interface Subject {
   readonly path: string
-  /** The access rule consults this entity, or the caller has its seat there through another socket. */
+  /** The access rule consults this entity, it belongs to a tenant, or the caller has its seat there through another socket. */
   readonly decidesAccess: (caller: Caller) => boolean
   /** The data travels apart from the entity's output to its connections, so it could overtake a `close`. */
   readonly mayOvertake: boolean

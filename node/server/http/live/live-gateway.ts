@@ -147,12 +147,11 @@ export class LiveGateway {
           }
     const entity = { definition, key, path }
     // The list of present clients is not the entity's data, and changes with every cursor.
-    const hasTheRoles = this.#node.runtime.host.tenancy?.isTenantEntity(path) === true
-    const asksItself = (selfChecks.isUsed || hasTheRoles) && operation !== 'presence'
+    const checksDeliveries = (selfChecks.isUsed || entered !== undefined) && operation !== 'presence'
     const subject: Subject = {
       path,
       recheck,
-      decidesAccess: (caller) => asksItself || guard.mustAskRoom(caller),
+      decidesAccess: (caller) => checksDeliveries || guard.mustAskRoom(caller),
       mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
     }
     channel.follow(subject)
@@ -187,6 +186,7 @@ export class LiveGateway {
     const { type, query, scope, hidden, mayShow, redact, text } = await accept(channel.caller)
     const plan = planQuery(type, query, scope)
     if (plan.staleMs > 0) throw queryInvalid('a live query is always current, so it takes no staleMs')
+    const entersTenant = plan.tenant !== undefined
     // No write announces the end of a build, so only entities that cannot be indexed may be missing.
     const current = { ...query, allowIncomplete: false }
     const skipped = plan.allowIncomplete ? () => undefined : undefined
@@ -201,10 +201,10 @@ export class LiveGateway {
     }
     this.#watch(channel, (watcher) => {
       const watch = this.#hub.watchComputed(watched, watcher)
-      channel.recheck(async (caller) => {
+      recheckOn(channel, entersTenant, async (caller, occasion) => {
         if ((await accept(caller)).text !== text) throw accessChanged()
         // The answers of `allows` change without a write to this type.
-        if (mayShow !== undefined) watch.refresh()
+        if (mayShow !== undefined && occasion !== 'delivery') watch.refresh()
       })
       return watch
     })
@@ -212,7 +212,7 @@ export class LiveGateway {
 
   async #watchRead(input: JsonObject, channel: LiveChannel): Promise<void> {
     const read = await acceptRead(this.#node, channel.caller, input)
-    channel.recheck(async (caller) => {
+    recheckOn(channel, read.isInTenant, async (caller) => {
       const hasSameRoles = await read.authorize(caller)
       if (!hasSameRoles || JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
     })
@@ -280,6 +280,12 @@ export class LiveGateway {
     channel.atEnd(watch)
     channel.markable(watch.catchUp)
   }
+}
+
+/** In a tenant, the check also precedes each delivery, so that a removed member gets nothing that was written later. */
+function recheckOn(channel: LiveChannel, isInTenant: boolean, recheck: Subject['recheck']): void {
+  if (isInTenant) channel.follow({ path: '', decidesAccess: () => true, mayOvertake: false, recheck })
+  else channel.recheck(recheck)
 }
 
 /** @param entered the caller with its roles in the entity's tenant, if it has one */

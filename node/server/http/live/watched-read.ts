@@ -20,6 +20,7 @@ import type { Watcher } from '../../../features/live-views/shared-value.ts'
 import type { Node } from '../../../node.ts'
 
 export interface AcceptedRead {
+  readonly isInTenant: boolean
   /** Resolves with whether the caller still has the same roles in the read's tenant. */
   authorize(caller: Caller): Promise<boolean>
   watch(watcher: Watcher): Watch
@@ -93,5 +94,5 @@ export async function acceptRead(
       end: () => current.end(),
     }
   }
-  return { authorize, watch }
+  return { isInTenant: scope?.kind === 'tenant', authorize, watch }
 }

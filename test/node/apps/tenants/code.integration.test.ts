@@ -153,7 +153,7 @@ describe.each([0, 1])('with %i threads', (threads) => {
     )
     expect(await codeOf(eve.entity('probe', 'absent/p absent/t').ask('outcome'))).toBe('access-denied')
     expect(await codeOf(eve.call('found', { tenant: 'acme' }))).toBe('entity-exists')
-    for (const tenant of ['', 'a/b', 7, undefined])
+    for (const tenant of ['', ' ', 'a/b', 7, undefined])
       expect(await codeOf(eve.call('found', { tenant }))).toMatch(/^argument-/)
     expect(await codeOf(eve.entity('ticket', 'acme/t').ask('touch'))).toBe('access-denied')
   })

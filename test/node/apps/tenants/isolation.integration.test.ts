@@ -96,6 +96,42 @@ test('a removal ends what is open, and a new role changes a view', async () => {
   )
 })
 
+test('a removed member gets nothing that is written after the removal', async () => {
+  await desk.node.entity(org, 'acme').ask('admit', ['kim', 'viewer'])
+  const kim = desk.user('kim').client
+  const [seen, ended] = [[], []]
+  const own = kim.entity('ticket', 'acme/late')
+  using cleanup = new DisposableStack()
+  const watches = [
+    own.watch(),
+    kim.watchQuery('ticket', { tenant: 'acme' }),
+    kim.watchRead('search', { tenant: 'acme' }),
+  ]
+  for (const watch of watches) cleanup.use<any>(watch).subscribe(() => seen.push(watch.state.value))
+  await own.subscribe(
+    (message) => seen.push(message),
+    ({ code }) => ended.push(code),
+  ).ready
+  const readFeed = async () => {
+    for await (const { payload } of own.events()) seen.push(`feed: ${payload}`)
+  }
+  readFeed().catch(({ code }) => ended.push(code))
+  await write('acme/late', 'before')
+  await eventually(() =>
+    expect(seen).toEqual(
+      expect.arrayContaining(['before', 'feed: before', expect.arrayContaining(['acme/late=before'])]),
+    ),
+  )
+  await desk.node.entity(org, 'acme').ask('admit', ['kim', null])
+  await write('acme/late', 'after')
+  await eventually(() =>
+    expect([...ended, ...watches.map(({ state }) => state.error?.code)]).toEqual(
+      Array(5).fill('access-denied'),
+    ),
+  )
+  expect(JSON.stringify(seen)).not.toContain('after')
+})
+
 test("a tenant's token has its role there and nothing else", async () => {
   const administrator = desk.administrator().client
   const { token, id } = await administrator.call('token create', {

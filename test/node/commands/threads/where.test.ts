@@ -56,6 +56,8 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   'journal import': [[{}, main]],
   'journal compact': [[{}, main]],
   erase: [[actor, main]],
+  'tenant erase': [[{ tenant: 'acme' }, main]],
+  'tenant export': [[{ tenant: 'acme' }, main]],
   query: [[{ type: 'order' }, main]],
   replay: [[actor, main]],
   audit: [[{}, main]],

@@ -62,7 +62,7 @@ test('without a word the first words of all commands are offered, each once', as
   expect(offers.filter((offer) => offer === 'journal')).toHaveLength(1)
   const single = harness.console.commands.filter(({ name }) => !name.includes(' '))
   expect(offers).toEqual(
-    [...single.map(({ name }) => name), 'journal', 'stuck', 'schedule', 'workflow'].toSorted(),
+    [...single.map(({ name }) => name), 'journal', 'stuck', 'tenant', 'schedule', 'workflow'].toSorted(),
   )
 })
 
