@@ -101,7 +101,9 @@ const clustered: readonly string[] = [
   'cluster spread',
   'cluster upgrade',
 ]
-const alone = commands.filter(({ name }) => !clustered.includes(name))
+/** Commands that need an app with tenants; covered by test/node/apps/tenants. */
+const ofTenants: readonly string[] = ['tenant erase', 'tenant export']
+const alone = commands.filter(({ name }) => !clustered.includes(name) && !ofTenants.includes(name))
 
 /** Commands that need worker threads. */
 const threaded: readonly string[] = ['threads', 'move', 'spread', 'rebalance']
@@ -158,7 +160,7 @@ async function answersOf(harness: TestConsole, line: string): Promise<Answer[]> 
 }
 
 test('there is a line for each command', () => {
-  expect([...Object.keys(lines), ...clustered].toSorted()).toEqual(
+  expect([...Object.keys(lines), ...clustered, ...ofTenants].toSorted()).toEqual(
     commands.map(({ name }) => name).toSorted(),
   )
 })

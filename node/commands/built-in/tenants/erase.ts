@@ -41,6 +41,14 @@ export const tenantErase: Command<{ readonly tenant: string }, ErasedTenant> = d
   role: 'admin',
   parameters: { tenant: text("the tenant's id") },
   examples: ['tenant erase acme'],
+  view: {
+    print: ({ tenant, isComplete }, style) =>
+      style.safe(
+        `Erased the tenant ${tenant}. The erasure is ${isComplete ? 'complete' : 'not complete: a node that is away erases its copies when it returns'}.`,
+        1_000,
+      ),
+    isNo: ({ isComplete }) => !isComplete,
+  },
   run({ tenant }, { node }) {
     const tenancy = tenancyFor(node, tenant, 'erase a tenant')
     const own = running.get(node) ?? new Map<string, Promise<ErasedTenant>>()
@@ -73,6 +81,10 @@ class TenantErasure {
 
   async run(): Promise<ErasedTenant> {
     const tenant = this.#tenant
+    const { tenants } = this.#node.apps
+    const isKnown = (await tenants?.exists(tenant)) === true || (await tenants?.isErased(tenant)) === true
+    // A mistyped id must not report success.
+    if (!isKnown && (await this.#storedPaths()).length === 0) throw this.#tenancy.unknown(tenant)
     await this.#ask(entityPath(tombstone, tenant), 'begin')
     this.#tenancy.erased.add(tenant)
     // A listing can miss an actor that moves meanwhile, and a killed actor's last write can still be on its way.

@@ -5,6 +5,7 @@ import { defineCommand } from '../../framework/define.ts'
 import { text } from '../../framework/parameters.ts'
 import { exportedLine } from '../entities/export-states.ts'
 import { keyPrefixes, tenancyFor, tenantTypes } from './tenant-paths.ts'
+import { tenantErased } from '../../../../runtime/cell/tenants/tenancy.ts'
 import type { CommandNode } from '../../framework/context.ts'
 import type { Command } from '../../framework/define.ts'
 
@@ -32,11 +33,16 @@ export const tenantExport: Command<{ readonly tenant: string }, TenantLine> = de
   examples: ['tenant export acme'],
   answers: 'stream',
   view: { print: (record) => JSON.stringify(record) },
-  run: ({ tenant }, { node, signal }) =>
-    linesOfPages((after) => {
+  async *run({ tenant }, { node, signal }) {
+    const tenancy = tenancyFor(node, tenant, 'export a tenant')
+    if ((await node.apps.tenants?.isErased(tenant)) === true) throw tenantErased(tenant)
+    // An empty file must not pass for the export of a mistyped id.
+    if ((await node.apps.tenants?.exists(tenant)) !== true) throw tenancy.unknown(tenant)
+    yield* linesOfPages((after) => {
       signal.throwIfAborted()
       return tenantPage(node, tenant, after)
-    }),
+    })
+  },
 })
 
 /** @param cursor the `next` of the previous page @throws {Fault} that of an entity of the tenant that cannot be read */

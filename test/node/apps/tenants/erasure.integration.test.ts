@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { job, org, probe, slots, ticket, wait } from './desk.ts'
 import { codeOf, serveDesk } from './served-desk.ts'
+import { runCli } from '../../../support/serve.ts'
 
 const suffixes = ['', '/1', '/a/b', `/${'é'.repeat(100)}`]
 const eventually = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
@@ -75,4 +76,10 @@ test.each([0, 1])('with %i threads, nothing of the tenant stays or returns', asy
   ]
   expect(await Promise.all(attempts.map(codeOf))).toEqual(attempts.map(() => 'tenant-erased'))
   expect(await Array.fromAsync(node.admin.exportTenant('acme'))).toEqual([])
+  const exported = (tenant) => codeOf(Array.fromAsync(node.apps.stream('tenant export', { tenant })))
+  expect([await exported('acme'), await exported('typo')]).toEqual(['tenant-erased', 'tenant-unknown'])
+  expect(await codeOf(node.admin.eraseTenant('typo'))).toBe('tenant-unknown')
+  const printed = await runCli(['tenant', 'erase', 'acme2', '--url', desk.url, '--token', desk.token])
+  expect(printed).toMatchObject({ code: 0 })
+  expect(JSON.stringify(printed)).toContain('The erasure is complete')
 })

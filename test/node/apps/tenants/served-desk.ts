@@ -32,6 +32,7 @@ export async function serveDesk(options: object = { temporary: true }) {
   return {
     node,
     url,
+    token: service.token,
     anonymous: () => visitor(undefined),
     administrator: () => visitor(service.token),
     withToken: visitor,

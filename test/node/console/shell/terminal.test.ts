@@ -23,7 +23,7 @@ test("the banner's examples work and the prompt names the node", async () => {
 test('Tab completes commands, definitions, live paths and messages', async () => {
   const tty = await openTty()
   await tty.type('spa{Tab}cou{Tab}clicks{Enter}')
-  await tty.type('te{Tab}cli{Tab}inc{Tab}3{Enter}')
+  await tty.type('tel{Tab}cli{Tab}inc{Tab}3{Enter}')
   expect(await tty.say('as{Tab}cl{Tab}va{Tab}{Enter}')).toMatch(/\n3\nlocal> $/)
   expect(await tty.say('tell clicks {Tab}{Tab}')).toMatch(/crash +increment +value/)
   await tty.type('{Ctrl-C}{Ctrl-D}')
