@@ -65,7 +65,9 @@ export interface CommandNode extends ThreadContext {
   readonly workHold: WorkHold | undefined
   readonly apps: {
     readonly beforeErasure: ((path: string) => Promise<void>) | undefined
-    readonly tenants?: { exists(tenant: string): Promise<boolean>; isErased(tenant: string): Promise<boolean> } | undefined
+    readonly tenants?:
+      | { exists(tenant: string): Promise<boolean>; isErased(tenant: string): Promise<boolean> }
+      | undefined
     readonly nameResolvers: readonly NameResolver[]
     moveOwn(move: AppMove): Promise<boolean>
     eraseCopies(path: string, isSubtree: boolean): Promise<boolean>
