@@ -1,9 +1,9 @@
 // Remembers a decision of access in which no code has taken part, for a connection that would ask for it again and again.
-import { rulesFor } from './access-decision.ts'
-import type { ClientAttempt } from './access-decision.ts'
-import type { Rule } from './access-rules.ts'
-import type { AppNode } from './app-node.ts'
-import type { Caller } from '../commands/framework/access.ts'
+import { rulesFor } from '../../../apps/access-decision.ts'
+import type { ClientAttempt } from '../../../apps/access-decision.ts'
+import type { Rule } from '../../../apps/access-rules.ts'
+import type { AppNode } from '../../../apps/app-node.ts'
+import type { Caller } from '../../../commands/framework/access.ts'
 
 export interface StandingDecision {
   readonly rule: Rule
