@@ -56,13 +56,14 @@ export async function playReleases(store, seed: number) {
       ?.findLast((one) => one.version === version || (hasUpgrade && one.version < version))
     return found && { ...defaults, ...upgraded(found.state, found.version, version) }
   }
-  /** Without a conversion, a state that has a field too many and lacks another looks renamed. */
+  /** Without a conversion, a state looks renamed if it lacks a field, and has one that this very release drops. */
   const looksRenamed = (key: string, { version, defaults, hasUpgrade }: Release) => {
     const found = stored
       .get(key)
       ?.findLast((one) => one.version === version || (hasUpgrade && one.version < version))
     const [own, wanted] = [found?.state ?? {}, defaults].map((state) => new Set(Object.keys(state)))
-    return found?.version === version && !own.isSubsetOf(wanted) && !own.isSupersetOf(wanted)
+    const dropped = new Set(Object.keys(current.defaults)).difference(wanted)
+    return found?.version === version && !own.isDisjointFrom(dropped) && !own.isSupersetOf(wanted)
   }
   const deployed: Release[] = []
   let current: Release = { version: 1, defaults: { amount: 1 }, hasUpgrade: true, signal: 'go' }
