@@ -14,6 +14,8 @@ interface Holders {
   readonly example: string
   readonly added: string
   count: number
+  /** Whether the previous `state()` had the field. A node that started without entities has noted nothing. */
+  wasListed: boolean | undefined
 }
 
 export class FieldChanges {
@@ -22,7 +24,7 @@ export class FieldChanges {
   /** The entities that gain a field without an upgrade. */
   #gainers = 0
   /** Those of them that have a field which `state()` lacks. */
-  readonly #unlisted = new Map<string, Holders & { readonly wasListed: boolean | undefined }>()
+  readonly #unlisted = new Map<string, Holders>()
 
   constructor(definition: ActorDefinition) {
     this.#definition = definition
@@ -52,8 +54,10 @@ export class FieldChanges {
       const holders = this.#unlisted.get(field)
       if (added === undefined || (holders === undefined && this.#unlisted.size >= unlistedFieldsMost))
         yield { level: 'warning', claim: unlistedClaim(field) }
-      else if (holders !== undefined) holders.count++
-      else this.#unlisted.set(field, { example: id, added, count: 1, wasListed: previous?.has(field) })
+      else if (holders !== undefined) {
+        holders.count++
+        holders.wasListed ??= previous?.has(field)
+      } else this.#unlisted.set(field, { example: id, added, count: 1, wasListed: previous?.has(field) })
     }
   }
 
