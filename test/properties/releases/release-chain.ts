@@ -5,6 +5,8 @@ import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { ownerOf } from '../../../node/commands/built-in/journal/journal-actors.ts'
 import { Definitions } from '../../../node/platform/modules/definitions.ts'
 import { checkRelease } from '../../../node/apps/release-check/check-release.ts'
+import { noteDefaults } from '../../../node/apps/release-check/noted-defaults.ts'
+import { compiled } from '../../../runtime/definitions/definition.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 
 interface Release {
@@ -97,6 +99,9 @@ export async function playReleases(store, seed: number) {
   while (deployed.length < 5) {
     const { app, item, run } = appOf(current)
     await store.deploy(app)
+    // A real node does this at its start, and a simulated one does not.
+    for (const node of store.nodes())
+      await store.through(noteDefaults(node.runtime.host.durability, [compiled(item)], 0))
     deployed.push(current)
     const ask = (type, key, name, payload?) =>
       store.through(pick<any>(store.nodes()).entity(type, key).ask(name, payload, { retry: true }))
