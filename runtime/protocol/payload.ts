@@ -216,7 +216,8 @@ function membersOf(container: object, kind: PayloadKind): unknown[] {
 /** A ref or a fault counts as a text of the longest path. */
 function leafBytesOf(leaf: unknown): number {
   if (typeof leaf === 'string') return 3 * leaf.length
-  if (typeof leaf === 'bigint') return String(leaf).length
+  // Decimal digits would take minutes for a huge one.
+  if (typeof leaf === 'bigint') return 2 * leaf.toString(16).length
   if (typeof leaf !== 'object' || leaf === null || leaf instanceof Date) return 0
   return ArrayBuffer.isView(leaf) || leaf instanceof ArrayBuffer ? leaf.byteLength : pathBytesMax
 }
