@@ -6,7 +6,10 @@ import { startIn, threadsContract } from '../../contracts/threads.ts'
 import type { Started } from '../../contracts/threads.ts'
 
 function threadsOf(body: string): SystemThreads {
-  return new SystemThreads({ clock: new SystemClock(), body: new URL(body, import.meta.url).href })
+  return new SystemThreads({
+    clock: new SystemClock(),
+    body: new URL(`threads/${body}`, import.meta.url).href,
+  })
 }
 
 function startEvil(name: string): Started {

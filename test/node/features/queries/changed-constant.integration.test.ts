@@ -96,7 +96,7 @@ for (const kind of ['disk', 'PostgreSQL'])
       }
     })
 
-    test('an index that reads the clock is built once for each start', async () => {
+    test('an index that reads the clock is built only once', async () => {
       await using storage = await storageOf(kind)
       let calls = 0
       const fieldsOf = (count: number) => ({ isLow: count < 5, at: Date.now() + calls++ })
@@ -104,9 +104,10 @@ for (const kind of ['disk', 'PostgreSQL'])
         await using node = await release(storage.options, fieldsOf)
         if (start === 1) await node.store(mixed)
         expect(await node.low()).toEqual(keysBelow(mixed, 5))
-        const callsBefore = calls
-        await sleep(1_500)
-        expect([calls, (await node.tables()).length]).toEqual([callsBefore, start])
+        // The comparison in the background comes to an end, and finds no difference.
+        const callsInPause = async (before = calls) => (await sleep(1_500), calls - before)
+        await expect.poll(() => callsInPause()).toBe(0)
+        expect(await node.tables()).toHaveLength(1)
       }
     })
   })
