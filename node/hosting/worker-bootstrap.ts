@@ -56,13 +56,13 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   const start = workerData as ThreadStart
   const clock = new SystemClock()
   const inside = new WorkerContext(start, clock)
+  const { runThread } =
+    start.body === undefined ? await loadDefaultBody() : ((await import(start.body)) as ThreadBody)
   compilingListeners.add((isCompiling) => {
     // Each compiled file counts as progress, so that its time is not added to that of the handler.
     inside.turn()
     Atomics.store(start.turns, 2, Number(isCompiling))
   })
-  const { runThread } =
-    start.body === undefined ? await loadDefaultBody() : ((await import(start.body)) as ThreadBody)
   await runThread(inside, { clock, random: new SystemRandom() })
 }
 
