@@ -232,12 +232,19 @@ test('a repeated get decodes nothing, and no caller sees the changes of another'
       Promise.all([plain, classy].map(async (type) => (await get(type, 'a')).tally.count++)),
   })
   const apps = [defineApp({ name: 'tallies', entities: [plain, classy], commands: [counts] })]
-  await using node = await startNode({ journal: folder(), threads: 0, apps, strict: false })
-  for (const total of [1, 2]) {
+  const settings = { journal: folder(), threads: 0, strict: false }
+  {
+    // Only an entity that already has events may go on with an instance in its state.
+    const earlier = defineEntity('classy', { state: () => ({ tally: { count: 0 } }), ...options })
+    await using first = await startNode(settings)
+    for (const type of [plain, earlier]) await first.entity(type, 'a').ask('add')
+  }
+  await using node = await startNode({ ...settings, apps })
+  for (const total of [2, 3]) {
     for (const type of [plain, classy]) await node.entity(type, 'a').ask('add')
     for (let turn = 0; turn < 4; turn++) expect(await node.apps.call('counts', {})).toEqual([total, total])
   }
   const decode = vi.spyOn(node.runtime.host.durability!.codec, 'decode')
   await node.apps.call('counts', {})
-  expect(decode, 'only the records of the state with a class').toHaveBeenCalledTimes(2)
+  expect(decode, 'only the records of the state with a class').toHaveBeenCalledTimes(3)
 })
