@@ -39,7 +39,7 @@ export class EngineClient {
 
 export function sqlInvalid(
   problem: string,
-  hint = 'Run "troupe sql" to list the tables and their columns.',
+  hint = 'The SQL page and "troupe sql" list the tables and their columns.',
 ): Fault {
   return new Fault('query-invalid', `Cannot run SQL: ${problem}`, { hint })
 }
