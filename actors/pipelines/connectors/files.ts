@@ -17,8 +17,12 @@ import { withoutBadFiles } from './series/bad-files.ts'
 import { compareFiles } from './series/copies.ts'
 import { hasPlainLayout, readJoined } from './series/joined-csv.ts'
 import { checkUsedColumns, hideRenamed, newName, withNames } from './series/file-columns.ts'
+import { warnOfMissingFooters } from './series/file-alerts.ts'
+import { endsInLineBreak } from './series/file-flaws.ts'
+import { spansOf } from './series/file-spans.ts'
 import { refuseMixedTimes } from '../formats/local-times.ts'
 import { usesFileNames, withFileNames } from './series/name-column.ts'
+import { ownEncoding } from './series/own-encoding.ts'
 import { placeFirstRejected, reportOddValues } from './series/odd-values.ts'
 import type { Transform } from 'node:stream'
 import type { Table } from '../data/columns.ts'
@@ -155,12 +159,15 @@ async function readFiles(
   const currencies = new Map<string, string>()
   const nearlyTyped = new Set<string>()
   const onNearlyTyped = (column: string): void => void nearlyTyped.add(newName(column, options.rename))
+  const encodings = new Map<string, string>()
+  const withoutFooter = new Set<string>()
   const optionsOf = (name: string): FileOptions => {
-    const encoding = options.encodings?.[basename(name)]
+    const encoding = encodings.get(name)
     return encoding === undefined ? options : { ...options, encoding }
   }
-  const findLine: FindLine = async ({ name, path }, cells) =>
-    format.findLine?.(workspace, await gunzip(workspace, path), optionsOf(name), cells)
+  const unpacked = new Map<string, string>()
+  const findLine: FindLine = async ({ name, path }, cells, skipped) =>
+    format.findLine?.(workspace, unpacked.get(path) ?? path, optionsOf(name), cells, skipped)
   // An encoding for the whole source would only turn the question to the files that are readable now.
   const asksForOneFile = isPattern && (options.encoding ?? typing.previous) !== undefined
 
@@ -168,9 +175,13 @@ async function readFiles(
     const settings = { ...optionsOf(name), ...typing, previous, limit, currencies, namesLines: isNewSource }
     try {
       const file = await gunzip(target, path)
+      if (target === workspace) unpacked.set(path, file)
       const namesPlaces = isPattern && target === workspace
       const table = await format
-        .read(target, file, { ...settings, ...(namesPlaces && { onNearlyTyped }) })
+        .read(target, file, {
+          ...settings,
+          ...(namesPlaces && { onNearlyTyped, onNoFooter: () => withoutFooter.add(name) }),
+        })
         .catch((error: unknown) => {
           // A series judges all its files without rows alike.
           if (options.series !== true || !Fault.is(error) || error.code !== 'file-empty') throw error
@@ -205,12 +216,17 @@ async function readFiles(
 
   const files: LocalFile[] = []
   for (const name of names.toSorted()) files.push({ name, path: await open(name) })
+  for (const { name, path } of files) {
+    const named = options.encodings?.[basename(name)]
+    if (named !== undefined) encodings.set(name, await ownEncoding(path, named))
+  }
   const isSeries = options.series === true
-  const isText = /^(csv|jsonl)$/.test(formatName) && !/\.gz$/i.test(options.path)
+  const hasLines = formatName === 'csv' || formatName === 'jsonl'
+  const isText = hasLines && !/\.gz$/i.test(options.path)
   const isCursor = fileColumn !== undefined && fileColumn.toLowerCase() === options.cursor?.toLowerCase()
   const usesNames = isCursor || usesFileNames(fileColumn, context)
   const keepsNames = fileColumn !== undefined && options.cursor !== undefined
-  const { counted, position, series, formerNames } = await compareFiles(
+  const { counted, periodOf, position, series, formerNames } = await compareFiles(
     files,
     {
       isSeries,
@@ -227,7 +243,7 @@ async function readFiles(
   if (isSeries && isText && formatName === 'csv' && hasPlainLayout(options))
     tables.push(
       ...(await readJoined(counted, read, workspace, {
-        countsRows: fileColumn !== undefined,
+        countsRows: fileColumn !== undefined || context.shape !== undefined,
         joinsEmptyColumns: isNewSource,
         limit,
       })),
@@ -239,6 +255,7 @@ async function readFiles(
     const isPadded = formatName.startsWith('json') && typing.types !== undefined
     const checked = await withoutBadFiles(tables, series, isPadded, context)
     tables = checked.tables
+    warnOfMissingFooters(series, withoutFooter, workspace)
     for (const { name, id } of series) if (checked.bad.includes(name)) badIds[name] = id
   }
   checkUsedColumns(tables, isSeries, context)
@@ -253,7 +270,17 @@ async function readFiles(
     for (const { name, type } of typing.previous ?? []) if (type !== 'VARCHAR') nearlyTyped.add(name)
   for (const column of all.columns) if (context.shape?.wasTyped(column) === true) nearlyTyped.add(column.name)
   const oddPlaces = await reportOddValues(workspace, all, tables, { nearlyTyped, findLine, warns: isPattern })
-  await context.shape?.check({ all, parts: tables, oddPlaces, findLine, isWhole: isSeries })
+  const declared = new Set(Object.keys(typing.types ?? {}).map((name) => newName(name, options.rename)))
+  await context.shape?.check({
+    all,
+    spans: spansOf(tables),
+    findLine,
+    oddPlaces,
+    isDeclared: ({ name }) => declared.has(name) || declared.has('*'),
+    periodOf,
+    endsLine: hasLines ? ({ path }) => endsInLineBreak(unpacked.get(path) ?? path) : undefined,
+    isWhole: isSeries,
+  })
   const hidden = (options.hide ?? [])
     .filter((name) => name !== fileColumn)
     .map((name) => newName(name, options.rename))

@@ -34,7 +34,11 @@ export function forOneFile(error: unknown, file: string): { answers: Answer[]; h
   const answers = answersOf(error).flatMap(({ label, options: { encoding } }) =>
     typeof encoding === 'string' ? [{ label, options: { encodings: { [file]: encoding } } }] : [],
   )
-  const hint = `Save it like the other files, or name its encoding in the source, as in encodings: { "${file}": "utf-8" }.`
+  // The answers lack the encoding that has just failed.
+  const example = answers.some(({ options }) => options.encodings[file] === 'utf-8')
+    ? 'utf-8'
+    : 'windows-1252'
+  const hint = `Save it like the other files, or name its encoding in the source, as in encodings: { "${file}": "${example}" }.`
   return answers.length === 0 ? undefined : { answers, hint }
 }
 

@@ -13,7 +13,7 @@ import { hasOptionalFields } from './stored-schema.ts'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { TaskSpec } from '../definition/pipeline.ts'
-import type { Baseline } from './checkpoint.ts'
+import type { Baseline, Checkpoint } from './checkpoint.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
 
 /** Targets of one sink, such as one for each value of a parameter, that are known to have rows. */
@@ -24,7 +24,7 @@ const namedColumns = 5
 
 export interface BaselineContext extends EndpointScope {
   readonly workspace: Workspace
-  readonly checkpoint?: { readonly baseline?: Baseline | undefined } | undefined
+  readonly checkpoint?: Pick<Checkpoint, 'baseline' | 'scope'> | undefined
   /** What a task does when its rows are missing. Without it, nothing is compared or remembered. */
   readonly onMissing?: 'fail' | 'warn' | undefined
   /** The input has only the rows that are new in this run, so it is often empty. */
@@ -46,15 +46,13 @@ function report({ workspace, onMissing }: BaselineContext, message: string, reme
 const definitionOf = ({ read = {} }: TaskSpec, scope: string): string =>
   digestOf([{ ...read, encodings: undefined }, scope])
 
-/** For the reader of a source's files. Undefined outside a run. */
-export function shapeCheckOf(
-  task: TaskSpec,
-  scope: string,
-  context: BaselineContext,
-): ShapeCheck | undefined {
+/**
+ * For the reader of a source's files. Undefined outside a run. The shape belongs to the files, so it outlasts an edit
+ * of how they are read, such as the answer to a question about a new file.
+ */
+export function shapeCheckOf(scope: string, context: BaselineContext): ShapeCheck | undefined {
   if (context.onMissing === undefined) return undefined
-  const { baseline } = context.checkpoint ?? {}
-  const shape = baseline?.of === definitionOf(task, scope) ? baseline.shape : undefined
+  const shape = context.checkpoint?.scope === scope ? context.checkpoint.baseline?.shape : undefined
   return new ShapeCheck(context.workspace, shape, (message) => report(context, message, ''))
 }
 

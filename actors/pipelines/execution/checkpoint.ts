@@ -38,9 +38,10 @@ interface JoinBaseline {
 
 /** What later runs compare a task's outcome with. */
 export interface Baseline {
-  /** A hash of the definition to which `columns`, `shape` and `joins` apply. */
+  /** A hash of the definition to which `columns` and `joins` apply. */
   readonly of?: string
   readonly columns?: readonly string[]
+  /** Applies to the `scope` of the checkpoint. */
   readonly shape?: Shape | undefined
   /** Whether a source that has had rows returned none, for the first time or again. */
   readonly empty?: 'now' | 'still'

@@ -78,7 +78,7 @@ export async function performTask(
       )
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
-    const shapeCheck = shapeCheckOf(task, scopeOf(stable), context)
+    const shapeCheck = shapeCheckOf(scopeOf(stable), context)
     const result = await readSource(source, {
       ...context,
       shape: shapeCheck,

@@ -9,7 +9,7 @@ import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
 import { decodeFile, encodingOfFile } from '../../shared/text/encoding.ts'
 import { bodyRows, dropEmptyColumns, findLayout, totalRowsFromEndMax } from './layout.ts'
-import { isFilled, isNoteRow, tolerantOptions, totalLabel } from 'troupe/tables'
+import { isFilled, isNoteRow, repeatsHeader, tolerantOptions, totalLabel } from 'troupe/tables'
 import { sniffCsv } from './csv-dialect.ts'
 import { isStandard, Standardizer } from './csv-standardizer.ts'
 import { withoutTotal } from './total-row.ts'
@@ -45,7 +45,7 @@ export const csv: Format = {
     )
   },
 
-  async findLine({ signal, folder }, file, options, wanted) {
+  async findLine({ signal, folder }, file, options, wanted, skipped = 0) {
     // The first reading has already reported its assumptions.
     await using scratch = new Workspace({ signal, parent: folder })
     try {
@@ -55,9 +55,12 @@ export const csv: Format = {
         index: layout.names.findIndex((name) => name === column || options.rename?.[name] === column),
         value: value ?? '',
       }))
+      let left = skipped
       for await (const { cells, line } of parseRows(file, { ...sniffed, layout }, encoding)) {
         signal.throwIfAborted()
-        if (expected.every(({ index, value }) => (cells[index] ?? '') === value)) return line
+        const isBlank = layout.names.length > 1 && !cells.some(isFilled)
+        if (isBlank || repeatsHeader(cells, layout.header ?? [])) continue
+        if (expected.every(({ index, value }) => (cells[index] ?? '') === value) && left-- === 0) return line
       }
     } catch (error) {
       // A file with other quotes or escapes may not parse as it is.

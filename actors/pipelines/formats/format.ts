@@ -18,6 +18,8 @@ export interface FormatOptions extends TypingOptions {
   readonly namesLines?: boolean
   /** Gets the number of notes below the table that were skipped. */
   readonly onNotes?: (rows: number) => void
+  /** Called for a file of a series whose last row is read as data despite `footerRows`. */
+  readonly onNoFooter?: () => void
   readonly sheet?: string
   readonly records?: string
   readonly escapeFormulas?: boolean
@@ -27,12 +29,13 @@ export interface FormatOptions extends TypingOptions {
 
 export interface Format {
   read(workspace: Workspace, file: string, options: FormatOptions): Promise<Table>
-  /** The line at which the first row with these cells begins. A column may have its name from `rename`. */
+  /** The line at which the first row with these cells begins, after `skipped` such rows. A column may have its name from `rename`. */
   findLine?(
     workspace: Workspace,
     file: string,
     options: FormatOptions,
     cells: Row,
+    skipped?: number,
   ): Promise<number | undefined>
   /** Returns a file with the rows in this format. The caller must not change it. */
   write(workspace: Workspace, table: Table, options: FormatOptions): Promise<string>

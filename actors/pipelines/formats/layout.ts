@@ -233,7 +233,10 @@ export async function* bodyRows<T extends { cells: TextRow }>(
       details: { answers: footerAnswers(count - total.count + noteCount) },
     })
   }
-  if (footer !== undefined) yield* footer.recordsIn(workspace, lastRows, layout.names.length)
+  for (const record of footer?.recordsIn(workspace, lastRows, layout.names.length) ?? []) {
+    options.onNoFooter?.()
+    yield record
+  }
   if (noteCount === 0) return
   const note = held[0]?.row.cells[0]?.slice(0, 60)
   if (!isFooter) {

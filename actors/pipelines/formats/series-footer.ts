@@ -46,7 +46,6 @@ export class SeriesFooter {
         )
       if (!isFilled(cells[0]) || hasOnlyFirstCell(cells) || this.#isAllSums)
         return workspace.warn('A last row without the label of a total is skipped as the footer')
-      workspace.warn('A file does not end in a total or a note, so its last row is read as data')
       yield row
     }
   }

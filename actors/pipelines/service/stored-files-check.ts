@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { createGunzip } from 'node:zlib'
 import { Fault } from 'troupe'
 import { listFiles } from '../connectors/files.ts'
+import { ownEncoding } from '../connectors/series/own-encoding.ts'
 import { formatOfPath } from '../formats/formats.ts'
 import { decodeStream } from '../../shared/text/encoding.ts'
 import type { PipelineState } from '../orchestration/pipeline-state.ts'
@@ -26,7 +27,8 @@ export async function undecodableSources(
           ? undefined
           : await problemOf(
               join(dirname(pattern), file.name),
-              encodings?.[file.name] ?? (encoding as string | undefined),
+              encoding as string | undefined,
+              encodings?.[file.name],
             )
         if (problem !== undefined)
           problems.set(
@@ -39,7 +41,13 @@ export async function undecodableSources(
   return [...problems.values()]
 }
 
-async function problemOf(file: string, encoding: string | undefined): Promise<string | undefined> {
+/** @param named the file's entry in `encodings` */
+async function problemOf(
+  file: string,
+  usual: string | undefined,
+  named: string | undefined,
+): Promise<string | undefined> {
+  const encoding = named === undefined ? usual : await ownEncoding(file, named)
   const bytes = createReadStream(file)
   const content = (/\.gz$/i.test(file) ? bytes.compose(createGunzip()) : bytes) as AsyncIterable<Buffer>
   try {

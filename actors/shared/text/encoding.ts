@@ -24,10 +24,10 @@ const answers = Object.entries({
 const remedies =
   'Save it as UTF-8 (in Excel, "CSV UTF-8"), or set encoding (--encoding), such as windows-1251 or windows-1252.'
 
-function undecodable(problem: string, encoding: string, hint: string = remedies): Fault {
+function undecodable(problem: string, encoding: string, hint: string = remedies, details = {}): Fault {
   return new Fault('file-invalid', `The file is ${problem}`, {
     hint,
-    details: { answers: answers.filter(({ options }) => options.encoding !== encoding) },
+    details: { ...details, answers: answers.filter(({ options }) => options.encoding !== encoding) },
   })
 }
 
@@ -37,7 +37,12 @@ const contradiction = (encoding: string): Fault =>
     `UTF-8, but its encoding is set to ${encoding}`,
     encoding,
     'Save it as UTF-8 with a byte order mark (in Excel, "CSV UTF-8"), or set encoding (--encoding) to utf-8 and save the files that are read with it as UTF-8 too.',
+    { isUtf8: true },
   )
+
+/** Whether decoding has failed because the bytes are UTF-8, although a code page is declared. */
+export const provesUtf8 = (error: unknown): boolean => Fault.is(error) && error.details?.['isUtf8'] === true
+
 const isCodePage = (encoding: string): boolean => !encoding.startsWith('utf-')
 
 /** The standard name of the encoding of the bytes that begin with `head`. Throws `option-invalid`. */

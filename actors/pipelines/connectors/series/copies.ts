@@ -38,6 +38,8 @@ interface Comparison {
 
 interface ComparedFiles {
   readonly counted: readonly LocalFile[]
+  /** Only files of one period can repeat each other. */
+  readonly periodOf: (name: string) => string
   readonly position?: SeriesPosition
   /** All files of a series, including the copies. */
   readonly series?: readonly (SeriesFile & { readonly id: string })[]
@@ -56,7 +58,7 @@ export async function compareFiles(
 ): Promise<ComparedFiles> {
   const { workspace } = context
   const remembersFiles = isSeries || (keepsNames && !readsOnlyNew)
-  if (!remembersFiles && files.length === 1) return { counted: files }
+  if (!remembersFiles && files.length === 1) return { counted: files, periodOf: () => '' }
   if (isSeries && files.length > seriesFilesMax)
     throw new Fault(
       'option-invalid',
@@ -100,7 +102,7 @@ export async function compareFiles(
   const kept = files.filter(({ name }) => !leftOut.has(name))
   // A source that reads only new files takes a second download with other rows for a further delivery.
   if (isSeries || (!readsOnlyNew && !keepsNames)) refuseRivals(contents, copies, periodOf, isSeries)
-  if (!remembersFiles) return { counted: kept }
+  if (!remembersFiles) return { counted: kept, periodOf }
   const counted = contents.filter((file) => !copies.has(file))
   const formerNames = keepsNames ? formerNamesOf(counted, known, periodOf) : undefined
   if (formerNames !== undefined) {
@@ -118,7 +120,8 @@ export async function compareFiles(
   }
   if (!isSeries) {
     const latest = contents.slice(-seriesFilesMax)
-    return { counted: kept, position: Object.fromEntries(latest.map((file) => [file.name, headId(file)])) }
+    const position = Object.fromEntries(latest.map((file) => [file.name, headId(file)]))
+    return { counted: kept, periodOf, position }
   }
   const position = Object.fromEntries(
     counted.map((file) => [formerNames?.get(file.name) ?? file.name, headId(file)]),
@@ -133,7 +136,7 @@ export async function compareFiles(
     isKnown: known[file.name] === headId(file),
     original: (copies.get(file) ?? file).name,
   }))
-  return { counted, position, series, formerNames }
+  return { counted, periodOf, position, series, formerNames }
 }
 
 /** Finds the files that stand for an earlier one, such as a copy whose original is gone. */

@@ -1,8 +1,9 @@
-// Reports the files that a series has lost, and those that overlap, in one line for each kind.
+// Reports the files that a series has lost, those that overlap and those without a footer, in one line for each kind.
 import { hash } from 'node:crypto'
 import { fileList } from '../../definition/file-names.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { ReadContext } from '../connector.ts'
+import type { SeriesFile } from './bad-files.ts'
 
 /** The `headId` of each file that a run has counted. */
 export type SeriesPosition = Readonly<Record<string, string>>
@@ -81,4 +82,20 @@ function* overlapsOf(
           yield { file, verb, owner }
     for (const row of [...head, ...tail]) owners.set(row, file)
   }
+}
+
+/** Names the new files that lack the footer, unless most of the known ones lack it too. */
+export function warnOfMissingFooters(
+  files: readonly SeriesFile[],
+  withoutFooter: ReadonlySet<string>,
+  workspace: Workspace,
+): void {
+  const lacking = (some: readonly SeriesFile[]): string[] =>
+    some.map(({ name }) => name).filter((name) => withoutFooter.has(name))
+  const { known = [], arrived = [] } = Object.groupBy(files, ({ isKnown }) => (isKnown ? 'known' : 'arrived'))
+  const names = lacking(arrived)
+  if (names.length > 0 && lacking(known).length <= known.length / 2)
+    workspace.warn(
+      `A file does not end in a total or a note, so its last row is read as data: ${fileList(names)}`,
+    )
 }

@@ -3,15 +3,11 @@ import { Fault } from 'troupe'
 import { quoteName, quoteText, scan, withDeclarations } from '../../data/columns.ts'
 import { hasUnknownColumns } from '../../data/records.ts'
 import { has, mentions } from './file-columns.ts'
+import { rowIndexOf, spansOf, valueAt } from './file-spans.ts'
 import type { Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { FileTable } from '../combine-files.ts'
 import type { ReadContext } from '../connector.ts'
-
-interface Span {
-  readonly name: string
-  readonly firstRow: number
-}
 
 const passesAllColumns = /^\s*(select\s+(\w+\.)?\*\s*(,|from\b)|from\b(?!.*\bselect\b))/is
 /** `COLUMNS(…)`, or a whole row as a function's argument, can use the column without naming it. */
@@ -46,26 +42,9 @@ export async function withFileNames(
     throw new Fault('option-invalid', `The files already have a column ${quoteName(column)}`, {
       hint: 'Give fileColumn another name.',
     })
-  const spans: Span[] = []
-  let firstRow = 0
-  for (const { files, table } of parts) {
-    const end = firstRow + table.rows
-    for (const { name, rows = table.rows } of files) {
-      spans.push({ name: formerNames?.get(name) ?? name, firstRow })
-      // A preview has only the first rows of joined files.
-      firstRow = Math.min(end, firstRow + rows)
-    }
-  }
-  const row = has(all.columns, { name: 'file_row_number' }) ? 'row_number() OVER () - 1' : 'file_row_number'
-  const table = await workspace.table(
-    `SELECT *, ${nameAt(row, spans)} AS ${quoteName(column)} FROM ${scan(all)}`,
+  const name = valueAt(rowIndexOf(all), spansOf(parts), ({ file }) =>
+    quoteText(formerNames?.get(file.name) ?? file.name),
   )
+  const table = await workspace.table(`SELECT *, ${name} AS ${quoteName(column)} FROM ${scan(all)}`)
   return withDeclarations(table, all.columns)
-}
-
-/** A binary search in SQL. Unlike a join, it keeps the order of the rows. */
-function nameAt(row: string, spans: readonly Span[]): string {
-  if (spans.length === 1) return quoteText(spans[0]?.name ?? '')
-  const middle = Math.floor(spans.length / 2)
-  return `CASE WHEN ${row} < ${spans[middle]?.firstRow} THEN ${nameAt(row, spans.slice(0, middle))} ELSE ${nameAt(row, spans.slice(middle))} END`
 }

@@ -6,8 +6,8 @@ import type { Column, Row, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { FileTable, LocalFile } from '../combine-files.ts'
 
-/** The line of the first row of a file that has these cells, if the format has lines. */
-export type FindLine = (file: LocalFile, cells: Row) => Promise<number | undefined>
+/** The line of the first row of a file that has these cells, after `skipped` such rows, if the format has lines. */
+export type FindLine = (file: LocalFile, cells: Row, skipped?: number) => Promise<number | undefined>
 
 interface Part extends FileTable {
   readonly column: Column
@@ -58,7 +58,7 @@ export async function placeFirstRejected(
   firstRejected.place = (isRecord(cells) ? await placeOf([file], cells, findLine) : undefined) ?? file.name
 }
 
-export async function placeOf(
+async function placeOf(
   files: readonly LocalFile[],
   cells: Row,
   findLine: FindLine,

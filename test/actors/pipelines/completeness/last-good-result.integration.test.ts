@@ -94,7 +94,7 @@ test.for(['JOIN', 'LEFT JOIN'])('a %s warns when it does worse than before', asy
     'query: The join of "a" with "b" finds no match for 2 of the 4 rows of "a"; in the last run it was 1',
   ]
   expect(await run({ tasks })).toMatchObject({ warnings: worse, anomalies: worse })
-  put('b.csv', 'land,m\nPeru,1\nPeru,1\nChad,2\n')
+  put('b.csv', 'land,m\nPeru,1\nPeru,3\nChad,2\n')
   expect((await run({ tasks })).fault).toMatchObject({
     code: 'rows-missing',
     message: expect.stringContaining('multiplies rows'),
