@@ -62,7 +62,8 @@ export function isSlowTransaction(fault: Fault): boolean {
 
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */
 export function handlerFault(error: unknown, name: string, path: string): Fault {
-  if (error instanceof HandlerEnded) return error.fault
+  // `instanceof` would run the traps of a thrown proxy.
+  if (Error.isError(error) && error instanceof HandlerEnded) return error.fault
   const attempt = `Cannot handle "${name}" in "${path}"`
   return Fault.wrap(error, 'handler-failed', attempt, bugDetails(error))
 }
