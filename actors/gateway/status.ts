@@ -1,5 +1,6 @@
 // Reports a node's gateway for the CLI, the inspector and Prometheus.
 import type { ResponseCache } from './cache/response-cache.ts'
+import type { Price } from './config.ts'
 import type { Gateway } from './gateway.ts'
 import type { Target } from './providers/routing.ts'
 import type { Statistics } from './statistics.ts'
@@ -11,14 +12,27 @@ export interface GatewayStatus {
   readonly p50Ms: number
   readonly p95Ms: number
   readonly cache: ResponseCache['status']
-  readonly targets: (Target['health'] & { alias: string; provider: string; model: string; circuit: string })[]
+  readonly targets: (Target['health'] & {
+    alias: string
+    provider: string
+    model: string
+    circuit: string
+    price?: Price
+  })[]
 }
 
 export function gatewayStatus({ routes, statistics, cache, table }: Gateway): GatewayStatus {
   const targets: GatewayStatus['targets'] = []
   for (const [alias, route] of routes) {
-    for (const { provider, model, breaker, health } of route.targets)
-      targets.push({ alias, provider: provider.name, model, circuit: breaker.state, ...health })
+    for (const { provider, model, breaker, health, price } of route.targets)
+      targets.push({
+        alias,
+        provider: provider.name,
+        model,
+        circuit: breaker.state,
+        ...health,
+        ...(price && { price }),
+      })
   }
   return {
     totals: { ...statistics.totals },

@@ -50,7 +50,7 @@ export default function GatewayPage() {
               tabs={[
                 { id: 'traffic', title: 'Traffic', content: <Traffic {...status} /> },
                 { id: 'usage', title: 'Usage', content: <Usage /> },
-                { id: 'models', title: 'Models', content: <Models /> },
+                { id: 'models', title: 'Models', content: <Models targets={status.targets} /> },
                 { id: 'keys', title: 'Keys', content: <Keys /> },
                 {
                   id: 'playground',

@@ -1,5 +1,6 @@
-// Adds a provider, and a model with its price, on all nodes.
-import { Card, Field, Form, Grid, call } from 'troupe/inspector'
+// Lists the models with their providers and prices, and changes them on all nodes.
+import { Button, Card, Field, Form, Grid, Stack, Table, call } from 'troupe/inspector'
+import type { GatewayStatus } from '../status.ts'
 
 interface ProviderValues {
   readonly name: string
@@ -36,7 +37,43 @@ async function addModel({ name, provider, model, input, output, replaces }: Mode
   await call('gateway model set', { name, config: { targets: [{ provider, model, price }] }, new: !replaces })
 }
 
-export function Models() {
+export function Models({ targets }: Pick<GatewayStatus, 'targets'>) {
+  return (
+    <Stack>
+      <Card title="Models" flush>
+        <Table
+          label="Models"
+          rows={targets}
+          empty="No models yet"
+          columns={[
+            { title: 'Name', cell: ({ alias }) => alias },
+            { title: 'Provider and model', cell: ({ provider, model }) => `${provider}/${model}` },
+            {
+              title: 'Price per million tokens',
+              cell: ({ price }) => (price ? `$${price.input} input, $${price.output} output` : 'not set'),
+            },
+            {
+              title: 'Actions',
+              cell: ({ alias }) => (
+                <Button
+                  danger
+                  requires="admin"
+                  confirm={`Remove the model "${alias}"?`}
+                  onClick={() => call('gateway model rm', { name: alias })}
+                >
+                  Remove
+                </Button>
+              ),
+            },
+          ]}
+        />
+      </Card>
+      <Forms />
+    </Stack>
+  )
+}
+
+function Forms() {
   return (
     <Grid min={380}>
       <Card title="Add a provider">

@@ -33,6 +33,7 @@ test.skipIf(!hasChromium)(
       'Dollars per million output tokens': '0.6',
     })
     await page.getByText('The model is added').waitFor()
+    await page.getByRole('row', { name: 'chat local/m $0.15 input, $0.6 output' }).waitFor()
     await submit('Add provider', { 'Provider name': 'local', URL: provider.url })
     await page
       .getByRole('alert')
@@ -61,5 +62,10 @@ test.skipIf(!hasChromium)(
     await row.getByText('$2.50').waitFor()
     expect(await (await ask()).json()).toMatchObject({ choices: [{ message: { content: 'Hello' } }] })
     await row.getByText('ok', { exact: true }).waitFor()
+
+    await page.getByRole('tab', { name: 'Models' }).click()
+    await page.getByRole('row', { name: /^chat/ }).getByRole('button', { name: 'Remove' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
+    await page.getByRole('row', { name: /^chat/ }).waitFor({ state: 'detached' })
   },
 )
