@@ -1,10 +1,16 @@
 // The deleted notes, which can be restored.
 import { useState } from 'react'
-import { Button, Card, Row, Table, mapResult, call, formatTime } from 'troupe/inspector'
+import { Button, Card, Row, Table, mapResult, call, formatTime, toast } from 'troupe/inspector'
 import { NoteLink, useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 
 const limit = 50
+
+async function restore(id: string, version: number): Promise<void> {
+  const { changed } = await call<{ changed: string[] }>('graph restore', { id, version })
+  const renamed = changed.find((each) => each !== id && / \(restored( \d+)?\)/.test(each))
+  toast(renamed === undefined ? 'Restored' : `Restored as "${renamed}", because its name is taken`)
+}
 
 export function DeletedNotes(): ReactNode {
   const [offset, setOffset] = useState(0)
@@ -25,11 +31,7 @@ export function DeletedNotes(): ReactNode {
           {
             title: 'Actions',
             cell: ({ id, version }) => (
-              <Button
-                requires="graph-editor"
-                success="Restored"
-                onClick={() => call('graph restore', { id, version })}
-              >
+              <Button requires="graph-editor" onClick={() => restore(id, version)}>
                 Restore
               </Button>
             ),

@@ -126,3 +126,14 @@ test.skipIf(!hasChromium)(
     await ui.page.getByText('first and later').first().waitFor()
   },
 )
+
+test.skipIf(!hasChromium)('a restored note whose name is taken says what it is called now', async () => {
+  await using service = await serveInProcess({ apps: ['graph'], config: { graph: { name: 'laptop' } } })
+  await service.call('graph put', { id: 'Plan', text: 'old' })
+  await service.call('graph delete', { id: 'Plan' })
+  await service.call('graph put', { id: 'Plan', text: 'new' })
+  await using ui = await openInspector(service, 'graph')
+  await ui.page.getByRole('tab', { name: 'Deleted' }).click()
+  await ui.page.getByRole('button', { name: 'Restore', exact: true }).click()
+  await ui.page.getByText('Restored as "Plan (restored)"').waitFor()
+})
