@@ -61,6 +61,13 @@ export const closedMutants: readonly Mutant[] = [
     tests,
   },
   {
+    name: 'closed: a query ignores allows',
+    file: 'node/apps/access-decision.ts',
+    find: 'rule?.allows &&',
+    plant: 'undefined &&',
+    tests,
+  },
+  {
     name: 'closed: any truthy answer allows',
     file: 'node/apps/access-decision.ts',
     find: ': answer === true',
