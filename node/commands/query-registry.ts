@@ -18,6 +18,7 @@ import { nodePrepared, preparedProbe } from './admin/statistics/prepared-transac
 import { loadProbe, nodeLoad } from './admin/statistics/load.ts'
 import { endItemProbe } from './admin/repair/hung-items.ts'
 import { nodeTypePaths } from './built-in/entities/type-paths.ts'
+import { nodeDeletedRecords, nodeRemnants, remnantsProbe } from './built-in/entities/erase-remnants.ts'
 import type { AnyProbe } from './framework/dispatch/probe.ts'
 import type { NodeQuery } from './admin/statistics/node-query.ts'
 
@@ -36,12 +37,14 @@ export const statisticsProbes: readonly AnyProbe[] = [
   latenciesProbe,
   loadProbe,
   recentEventsProbe,
+  remnantsProbe,
   replayProbe,
   spansProbe,
 ]
 
 export const nodeQueries: readonly NodeQuery<unknown>[] = [
   nodeActors,
+  nodeDeletedRecords,
   nodeEndHung,
   nodeTypePaths,
   nodeEntityOutcomes,
@@ -54,6 +57,7 @@ export const nodeQueries: readonly NodeQuery<unknown>[] = [
   nodeStatistics,
   nodeRecentEvents,
   nodeJournalActors,
+  nodeRemnants,
   nodeReplay,
   nodeSpans,
 ]

@@ -203,6 +203,8 @@ export interface DurableContext {
   save(): Promise<void>
   /** Appends another state, with what is staged. The events are for readers, and are not applied. @throws {Fault} nothing changed */
   replaceState(state: unknown, events?: readonly JournalEvent[], cause?: Commit['cause']): void
+  /** Appends another state, and deletes all records before it. Resolves once it is durable. */
+  replaceHistory(state: unknown): Promise<void>
   /** Reports a save that failed validation, so that the state is rolled back when the handler ends. */
   saveRefused(fault: Fault): void
   /** Deletes all appended records; staged changes are written afterwards. */

@@ -20,7 +20,7 @@ import type { Commit, JournalEvent } from '../contracts/commit.ts'
 import type { Fault } from '../faults/fault.ts'
 import type { DeliveryState, DurableTimer } from './delivery-state.ts'
 import type { CapturedDurable, Durability, DurableContext, Staged } from './durable-context.ts'
-import type { LogOwner } from './writes/commit-log.ts'
+import type { LogOwner, NewRecord } from './writes/commit-log.ts'
 import type { WriteMode } from './writes/write-mode.ts'
 
 export class Durable implements DurableContext, LogOwner {
@@ -157,6 +157,20 @@ export class Durable implements DurableContext, LogOwner {
   }
 
   replaceState(state: unknown, events?: readonly JournalEvent[], cause?: Commit['cause']): void {
+    this.#replaceState(state, events, { cause })
+  }
+
+  async replaceHistory(state: unknown): Promise<void> {
+    this.#replaceState(state, undefined, { dropsEvents: true })
+    await this.#log.whenDrained()
+    if (this.fatalFault !== undefined) throw this.fatalFault
+  }
+
+  #replaceState(
+    state: unknown,
+    events: readonly JournalEvent[] | undefined,
+    options: Pick<NewRecord, 'cause' | 'dropsEvents'>,
+  ): void {
     if (this.fatalFault !== undefined) throw this.fatalFault
     checkStorable(state, `store the state of "${this.#cell.path}"`, { valuesMax: storedValuesMost })
     const [before, staged] = [this.#cell.state, this.takeStaged()]
@@ -164,7 +178,10 @@ export class Durable implements DurableContext, LogOwner {
     this.#mode.stateReplaced()
     try {
       const commit = { ...this.stored.whole(staged).commit, ...(events && { events }) }
-      this.#mode.write({ kind: 'whole', commit, staged, cause }, (fault) => fault && this.#log.fail(fault))
+      this.#mode.write(
+        { kind: 'whole', commit, staged, ...options },
+        (fault) => fault && this.#log.fail(fault),
+      )
     } catch (error) {
       this.#cell.state = before
       throw error

@@ -95,6 +95,11 @@ export class DeadLetters {
     return [...this.#kept.letters(), ...this.#quarantine.letters()].toSorted((a, b) => a.id - b.id)
   }
 
+  /** They still count. */
+  remove(isRemoved: (envelope: Envelope) => boolean): void {
+    for (const { id, envelope } of this.list()) if (isRemoved(envelope)) this.take(id)
+  }
+
   /** Removes a dead letter for replay. */
   take(id: number): DeadLetter | undefined {
     return this.#kept.take(id) ?? this.#quarantine.take(id)

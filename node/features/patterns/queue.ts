@@ -5,6 +5,8 @@ import { admissible, newQueueState, nextRateChangeMs, queueEvents } from './queu
 import { countsOf } from './queue-counts.ts'
 import { QueueWaits } from './queue-waits.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { tenantOfKey } from '../../../runtime/contracts/tenant-key.ts'
 import type { Definition, Self } from '../../../runtime/definitions/actor.ts'
 import type { QueueEvents, QueueLimits, QueueOptions, QueueRequest, QueueState } from './queue-state.ts'
 
@@ -52,7 +54,7 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
     // Messages share commits, and an admission leaves only once it is durable.
     outputGate: true,
     snapshots: { every: 5_000, deletesEvents: true },
-    internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'dropTenant', 'check'],
+    internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'dropTenant', 'dropHistory', 'check'],
     started: (self) => waitsOf(self).activated(),
     on: {
       request(self, request: QueueRequest) {
@@ -90,6 +92,18 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
         )
         for (const { id, run } of requests) if (tenancy?.tenantAt(run) === tenant) release(self, id, options)
         admit(self, options)
+      },
+      /** Follows `dropTenant`, since the stored events name the tenant's runs. Its starts still count for the overall rate. */
+      async dropHistory(self, tenant: string) {
+        const { state } = self
+        const durable = localRef(self.ref).runningCell?.extras.durable
+        invariant(durable !== undefined, 'A running queue is durable')
+        const starts = state.starts
+          .filter(({ untilMs }) => Math.max(...untilMs) > self.now())
+          .map((start) =>
+            tenantOfKey(start.key) === tenant ? { key: '', untilMs: [start.untilMs[0], 0] } : start,
+          )
+        await durable.replaceHistory({ ...state, starts })
       },
       check(self) {
         const { state } = self

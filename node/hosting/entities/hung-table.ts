@@ -30,6 +30,10 @@ export class HungTable {
     }
   }
 
+  erase(isErased: (path: string) => boolean): void {
+    for (const [id, { item }] of this.#items) if (isErased(item.path)) this.#items.delete(id)
+  }
+
   #warn({ kind, path, name, queue, sinceMs }: HungItem): void {
     const { clock, events } = this.#host
     if (clock.now() >= this.#warned.untilMs)

@@ -89,6 +89,10 @@ export class StuckTable {
     this.#holders.delete(path)
   }
 
+  erase(isErased: (path: string) => boolean): void {
+    for (const path of this.#holders.keys()) if (isErased(path)) this.remove(path)
+  }
+
   close(): void {
     if (typeof this.#alarm === 'object') this.#alarm.cancel()
     this.#alarm = 'closed'

@@ -36,6 +36,10 @@ export class UnreadableTable {
     this.#log(path, message)
   }
 
+  erase(isErased: (path: string) => boolean): void {
+    for (const [path] of this.#failedAtMsByPath) if (isErased(path)) this.#failedAtMsByPath.delete(path)
+  }
+
   #log(path: string, reason: string): void {
     const { clock, events } = this.#host
     const [type = ''] = path.split('/', 1)

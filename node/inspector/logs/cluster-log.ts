@@ -12,7 +12,8 @@ import { lostNodes } from '../cluster-monitor.ts'
 import { groupKey, listedEntries, LogStore } from './log-store.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { LogRecord } from '../../platform/logging/log-record.ts'
-import type { ErrorGroup, LogErasure, LogFilter, LogPage, SavedLog } from './log-store.ts'
+import type { LogErasure, TenantAt } from './log-erasure.ts'
+import type { ErrorGroup, LogFilter, LogPage, SavedLog } from './log-store.ts'
 
 const saveEveryMs = 5_000
 const catchUpEveryMs = 60_000
@@ -135,15 +136,16 @@ export class ClusterLog {
 
   /** The same entries have gone to the node's log, so an unreadable file must not stop the node. */
   #load(): LogStore {
+    const tenantAt: TenantAt = (path) => this.#app.node.runtime.host.tenancy?.tenantAt(path)
     try {
       const saved = JSON.parse(readFileSync(this.#file, 'utf8')) as SavedLog
-      if (saved.version === 1) return new LogStore(saved)
+      if (saved.version === 1) return new LogStore(saved, tenantAt)
       this.#app.log.warn(`Cannot read ${this.#file}, and replaces it: its version is unknown`)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
         this.#app.log.warn(`Cannot read ${this.#file}, and replaces it: ${String(error)}`)
     }
-    return new LogStore()
+    return new LogStore(undefined, tenantAt)
   }
 
   /** Writes are in sequence, so that an earlier one cannot bring back what has been erased. */

@@ -3,6 +3,8 @@ import { pathToFileURL } from 'node:url'
 import { BoundedMap } from '../../../runtime/base/bounded-map.ts'
 import { lineInStack, shortStack } from '../../../runtime/faults/stack-head.ts'
 import { logLevels } from '../../platform/logging/log-record.ts'
+import { afterErasure } from './log-erasure.ts'
+import type { LogEntry, LogErasure, TenantAt } from './log-erasure.ts'
 import type { LogRecord } from '../../platform/logging/log-record.ts'
 
 /** Bytes of log entries that a node keeps of each level for the inspector. The oldest are dropped. */
@@ -16,11 +18,6 @@ export const logErasuresMax = 1_000
 export const listedEntries = 200
 const keptTextLength = 2_000
 const workingDirectory = pathToFileURL('./').pathname
-
-export interface LogEntry extends LogRecord {
-  /** Where the error was thrown, such as `model.ts:41`. */
-  readonly line?: string | undefined
-}
 
 export interface ErrorGroup {
   readonly line: string
@@ -50,13 +47,6 @@ export interface LogPage {
   readonly groups: readonly ErrorGroup[]
 }
 
-export interface LogErasure {
-  /** Empty for all entries. */
-  readonly path: string
-  readonly isSubtree: boolean
-  readonly atMs: number
-}
-
 export interface SavedLog extends LogPage {
   readonly version: 1
   readonly erasures: readonly LogErasure[]
@@ -76,15 +66,20 @@ export class LogStore {
   readonly #levels = new Map<string, Level>()
   /** The one that occurred longest ago first. */
   readonly #groups = new BoundedMap<string, ErrorGroup>(errorGroupsMax)
+  readonly #tenantAt: TenantAt
 
-  constructor(saved?: SavedLog) {
+  constructor(saved?: SavedLog, tenantAt: TenantAt = () => undefined) {
+    this.#tenantAt = tenantAt
     for (const entry of saved?.entries ?? []) this.#keep(entry)
     for (const group of saved?.groups ?? []) this.#groups.set(groupKey(group), group)
     this.erasures = [...(saved?.erasures ?? [])]
   }
 
   add(record: LogRecord, release: () => string): void {
-    const entry = entryOf(record)
+    let entry: LogEntry | undefined = entryOf(record)
+    // A worker's entry can arrive after an erasure that covers it.
+    for (const erasure of this.erasures) entry &&= afterErasure(entry, erasure, this.#tenantAt)
+    if (entry === undefined) return
     this.#keep(entry)
     this.revision++
     const { line, time } = entry
@@ -105,9 +100,7 @@ export class LogStore {
 
   read(filter: LogFilter): LogPage {
     const entries = this.#entries().filter((entry) => matches(entry, filter))
-    const lines = new Set(
-      entries.map((entry) => groupKey({ folder: folderOf(entry), line: entry.line ?? '' })),
-    )
+    const lines = new Set(entries.map(groupKeyOf))
     const isFiltered = [filter.path, filter.caller, filter.trace, filter.search, filter.line].some(Boolean)
     return {
       entries: entries
@@ -121,7 +114,7 @@ export class LogStore {
     }
   }
 
-  /** Removes the entries of an actor, and those that quote its path. @returns whether there were any */
+  /** Removes the entries of an actor or a tenant, and the text of those that may quote it. @returns whether there were any */
   erase(erasure: LogErasure): boolean {
     const { path, isSubtree, atMs } = erasure
     const covers = (known: LogErasure): boolean =>
@@ -133,15 +126,7 @@ export class LogStore {
     if (first !== undefined && second !== undefined && this.erasures.length > logErasuresMax)
       this.erasures = [{ ...second, path: '' }, ...later]
     this.revision++
-    // A path without records may be a mere word, such as an entity type, which other entries quote for other reasons.
-    const quotes = isSubtree ? [`"${path}"`, `"${path}/`] : []
-    return this.#remove((entry) => {
-      const text = `"${entry.path}" ${entry.message} ${JSON.stringify(entry.details)}`
-      return (
-        entry.time <= atMs &&
-        (path === '' || entry.path === path || quotes.some((quote) => text.includes(quote)))
-      )
-    })
+    return this.#rewrite((entry) => afterErasure(entry, erasure, this.#tenantAt))
   }
 
   expire(nowMs: number): void {
@@ -149,7 +134,10 @@ export class LogStore {
     const kept = this.erasures.length + this.#groups.size
     this.erasures = this.erasures.filter(({ atMs }) => atMs >= oldestMs)
     for (const [key, { lastMs }] of this.#groups) if (lastMs < oldestMs) this.#groups.delete(key)
-    if (this.#remove(({ time }) => time < oldestMs) || this.erasures.length + this.#groups.size < kept)
+    if (
+      this.#rewrite((entry) => (entry.time < oldestMs ? undefined : entry)) ||
+      this.erasures.length + this.#groups.size < kept
+    )
       this.revision++
   }
 
@@ -181,17 +169,24 @@ export class LogStore {
     }
   }
 
-  #remove(isRemoved: (entry: LogEntry) => boolean): boolean {
-    let hasRemoved = false
-    for (const level of this.#levels.values())
-      for (const entry of level.entries.keys().filter(isRemoved)) {
-        drop(level, entry)
-        hasRemoved = true
-      }
-    for (const group of this.#groups.values()) {
-      if (group.last === null || !isRemoved(group.last)) continue
-      this.#groups.set(groupKey(group), { ...group, last: null })
-      hasRemoved = true
+  /** Removes the entries that `change` turns into undefined, and the groups that had no others. @returns whether there were any */
+  #rewrite(change: (entry: LogEntry) => LogEntry | undefined): boolean {
+    const entries = this.#entries()
+    const changed = entries.map(change)
+    if (changed.some((entry, index) => entry !== entries[index])) {
+      this.#levels.clear()
+      for (const entry of changed) if (entry !== undefined) this.#keep(entry)
+    }
+    const removed = Map.groupBy(
+      entries.filter((_, index) => changed[index] === undefined),
+      groupKeyOf,
+    )
+    let hasRemoved = removed.size > 0
+    for (const [key, group] of this.#groups) {
+      const last = group.last && (change(group.last) ?? null)
+      if (removed.get(key)?.length === group.count) this.#groups.delete(key)
+      else if (last !== group.last) this.#groups.set(key, { ...group, last })
+      hasRemoved ||= last === null && group.last !== null
     }
     return hasRemoved
   }
@@ -201,9 +196,8 @@ export function groupKey({ folder = '', line }: Pick<ErrorGroup, 'folder' | 'lin
   return folder + line
 }
 
-/** The actor that has logged the entry, and those that its message quotes, as a run does with an entity's error. */
-export function pathsOf({ path, message }: LogEntry): string[] {
-  return [path, ...(message.match(/(?<=")[^\s"/]+\/[^\s"]+(?=")/g) ?? [])]
+function groupKeyOf(entry: LogEntry): string {
+  return groupKey({ folder: folderOf(entry), line: entry.line ?? '' })
 }
 
 /** The folder is relative, so that a group continues when a release is installed in another directory. */

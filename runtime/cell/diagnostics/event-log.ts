@@ -76,7 +76,7 @@ export interface LifecycleEvent {
 export class EventLog {
   // Parallel arrays indexed by `seq % eventsKeptMax`.
   readonly #kinds: EventKind[] = []
-  readonly #subjects: Addressable[] = []
+  readonly #subjects: (Addressable | undefined)[] = []
   readonly #times = new Float64Array(eventsKeptMax)
   readonly #details: unknown[] = []
   readonly #followers = new Set<(event: LifecycleEvent) => void>()
@@ -120,6 +120,14 @@ export class EventLog {
       events.push({ seq, kind, subject, atMs, detail: this.#details[index] })
     }
     return events
+  }
+
+  /** They still count. */
+  remove(isRemoved: (event: LifecycleEvent) => boolean): void {
+    for (const { seq } of this.recent().filter(isRemoved)) {
+      this.#subjects[seq % eventsKeptMax] = undefined
+      this.#details[seq % eventsKeptMax] = undefined
+    }
   }
 
   /**

@@ -25,6 +25,8 @@ export interface NewRecord {
   /** The encoded commit, if the caller has it. */
   readonly body?: Uint8Array | undefined
   cause?: Commit['cause'] | undefined
+  /** A whole record also deletes the events before it. */
+  readonly dropsEvents?: boolean
   /** The wall time of the change. Default: now. */
   atMs?: number | undefined
 }
@@ -136,7 +138,9 @@ export class CommitLog {
     // Without staged changes, a known wake time stays the same.
     const wakeMs = (staged === undefined ? this.wakeMs : undefined) ?? this.staging.wakeMsAfter(staged)
     // An event-sourced actor retains the events before a full state.
-    const replacesAll = kind !== 'commit' && (definition.keepsState || commit.state === undefined)
+    const replacesAll =
+      kind !== 'commit' &&
+      (definition.keepsState || commit.state === undefined || record.dropsEvents === true)
     // Compaction keeps the last record with a wake time, and would keep that record's replaced state.
     const repeatsWake = replacesAll && wakeMs !== Infinity
     const body = record.body ?? this.encode(seq, commit)

@@ -6,8 +6,8 @@ import {
   keptLogMsMax,
   logErasuresMax,
   LogStore,
-  pathsOf,
 } from '../../../node/inspector/logs/log-store.ts'
+import { erasedText, pathsOf } from '../../../node/inspector/logs/log-erasure.ts'
 import { defineActor, startNode } from '../../../index.ts'
 import { LoadMeter } from '../../../runtime/cell/diagnostics/load-meter.ts'
 
@@ -48,6 +48,53 @@ test.each([0, logErasuresMax])(
     expect(absent.read({}).entries).toMatchObject([{ time: 9_000 }])
   },
 )
+
+const stackAt = (line, message) => `Error: ${message}\n    at add (/app/cart.ts:${line}:1)`
+const tenantAt = (path) => /^(?:cart|org)\/([a-z]+)/.exec(path)?.[1]
+const tenant = { path: 'org/acme', isSubtree: true, tenant: 'acme', atMs: 2 }
+const entity = { path: 'cart/acme%2F1', isSubtree: true, atMs: 2 }
+
+test.each([
+  [{ path: 'cart/acme%2F1' }, 'removed', 'removed'],
+  [{ path: 'cart/acme%2F1/child' }, 'removed', 'removed'],
+  [{ path: 'cart/acme%2F2' }, 'removed', 'kept'],
+  [{ path: 'cart/other%2F1', message: 'Cannot ask "cart/acme%2F1": secret' }, 'removed', 'removed'],
+  [{ path: 'cart/other%2F1', caller: 'ann' }, 'kept', 'kept'],
+  [{ path: 'http' }, 'without text', 'without text'],
+  [{ path: 'shop', caller: 'ann' }, 'without text', 'without text'],
+  [{ path: 'shop' }, 'without text', 'kept'],
+  [{ path: 'person/ann' }, 'without text', 'kept'],
+  [{ path: 'b', event: 'node-lost' }, 'kept', 'kept'],
+  [{ path: 'http', time: 3 }, 'kept', 'kept'],
+])('the entry %j is %s with its tenant, and %s with one entity', (fields, ...outcomes) => {
+  const entry = { ...record, message: 'secret', details: ['secret'], stack: stackAt(7, 'secret'), ...fields }
+  for (const [index, erasure] of [tenant, entity].entries())
+    for (const arrivesLate of [false, true]) {
+      const store = new LogStore(undefined, tenantAt)
+      if (arrivesLate) store.erase(erasure)
+      store.add(entry, release)
+      store.erase(erasure)
+      const { entries, groups } = store.toJSON()
+      const message = { kept: entry.message, 'without text': erasedText }[outcomes[index]]
+      const expected = message === undefined ? [] : [{ message, line: 'cart.ts:7' }]
+      expect(entries).toMatchObject(expected)
+      expect(groups.map(({ last }) => last)).toMatchObject(expected)
+      expect(JSON.stringify(store).includes('secret')).toBe(outcomes[index] === 'kept')
+    }
+})
+
+test("an erasure keeps a request's reference and code, and a group that others share", () => {
+  const store = new LogStore(undefined, tenantAt)
+  const details = { code: 'sql-failed' }
+  store.add({ ...record, path: 'http', message: 'secret (reference zju5)', details }, release)
+  for (const path of ['cart/other', 'cart/acme'])
+    store.add({ ...record, path, stack: stackAt(7, '') }, release)
+  store.erase(tenant)
+  expect(store.toJSON()).toMatchObject({
+    entries: [{ message: `${erasedText} (reference zju5)`, details }, { path: 'cart/other' }],
+    groups: [{ count: 2, last: null }],
+  })
+})
 
 test('finds a caller with a tenth of the load among 90,000 others, and forgets it after a minute', () => {
   let nowMs = 0

@@ -1,5 +1,6 @@
 // erase: removes an actor's records from every node or from the store.
 import { childRuns } from '../workflows/child-runs.ts'
+import { eraseRemnants } from './erase-remnants.ts'
 import { lockForErasure } from './lock-for-erasure.ts'
 import { actorOfStream } from '../../../../runtime/durable/keys/key-archive.ts'
 import { checkCancelled } from '../../../journal/maintenance/compactor.ts'
@@ -209,6 +210,7 @@ async function eraseWithCopies(input: EraseInput, context: MainContext): Promise
   }
   if (input.status) return progress
   await context.node.sql.erase(input.actor, cluster)
+  await eraseRemnants(context.node, input.actor)
   await apps.eraseCopies(input.actor, true)
   await withoutService(context, 'recordOfflineErasure', input.actor)
   return progress

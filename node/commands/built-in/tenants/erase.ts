@@ -1,7 +1,7 @@
 // tenant erase: removes everything that belongs to a tenant.
 //
 // 1. The tombstone is stored. From then on, requests are refused, and an actor of the tenant that starts runs no code.
-// 2. The actors that had already started are killed, and the queues release their slots.
+// 2. The actors that had already started are killed, and the queues release their slots and drop their histories.
 // 3. The stored entities are erased, and the tenant's own entity last. Apps erase their copies with each of them.
 // Every step can be repeated, and the tombstone's timer repeats them until the last has ended.
 import { inAllTenants } from '../../../../runtime/cell/tenants/scope.ts'
@@ -13,11 +13,13 @@ import { tombstone } from '../../../features/tenants/tombstone.ts'
 import { listActors } from '../../admin/statistics/list-actors.ts'
 import { defineCommand } from '../../framework/define.ts'
 import { execute } from '../../framework/dispatch/execute.ts'
+import { readStored } from '../../framework/dispatch/stored-entity.ts'
 import { inputOf } from '../../framework/input.ts'
 import { text } from '../../framework/parameters.ts'
 import { listedMax } from '../../framework/scan.ts'
 import { kill } from '../actors/kill.ts'
 import { erase, erasedAtOnce } from '../entities/erase.ts'
+import { eraseDeletedRecords, eraseRemnants } from '../entities/erase-remnants.ts'
 import { pathsOfType } from '../entities/type-paths.ts'
 import { keyPrefixes, tenancyFor, tenantTypes } from './tenant-paths.ts'
 import type { Tenancy } from '../../../../runtime/cell/tenants/tenancy.ts'
@@ -26,7 +28,7 @@ import type { Command } from '../../framework/define.ts'
 
 export interface ErasedTenant {
   readonly tenant: string
-  /** The entities and runs that this call has erased. A repeated call may count some again. */
+  /** The entities and runs that this call has erased. */
   readonly entities: number
   /** False if a node that is away still has copies, which it erases when it returns. */
   readonly isComplete: boolean
@@ -90,20 +92,34 @@ class TenantErasure {
     // A listing can miss an actor that moves meanwhile, and a killed actor's last write can still be on its way.
     for (let isFirst = true, found = 0; isFirst || found > 0; isFirst = false) {
       await this.#killRunning()
-      found = (await this.#eraseAll(await this.#storedPaths())) + Number(isFirst)
+      found = (await this.#eraseAll(await this.#storedPaths(), { isListed: true })) + Number(isFirst)
     }
-    for (const { definition } of this.#node.entityManager.register.kinds())
-      if (queueLimits.has(definition)) await this.#ask(entityPath(definition, queueKey), 'dropTenant', tenant)
+    await this.#leaveQueues()
     const { entity } = this.#tenancy.table
     const others = tenantTypes(this.#node, this.#tenancy).filter((type) => type !== entity)
     for (const types of [others, [entity]])
-      await this.#eraseAll(types.map((name) => entityPath({ name }, tenant)))
+      await this.#eraseAll(
+        types.map((name) => entityPath({ name }, tenant)),
+        { isListed: false },
+      )
+    // The tenant may have no entity of its own.
+    await eraseRemnants(this.#node, entityPath({ name: entity }, tenant))
     await this.#ask(entityPath(tombstone, tenant), 'finish')
     return { tenant, entities: this.#entities, isComplete: this.#isComplete }
   }
 
   #ask(path: string, message: string, payload?: string): Promise<unknown> {
     return refAt(this.#node.runtime.host, path).ask(message, payload, { retry: true })
+  }
+
+  async #leaveQueues(): Promise<void> {
+    const definitions = Array.from(this.#node.entityManager.register.kinds(), ({ definition }) => definition)
+    const queues = definitions.filter((one) => queueLimits.has(one)).map((one) => entityPath(one, queueKey))
+    for (const queue of queues) {
+      await this.#ask(queue, 'dropTenant', this.#tenant)
+      await this.#ask(queue, 'dropHistory', this.#tenant)
+    }
+    if (queues.length > 0 && !(await eraseDeletedRecords(this.#node))) this.#isComplete = false
   }
 
   async #killRunning(): Promise<void> {
@@ -134,16 +150,25 @@ class TenantErasure {
   }
 
   /** @returns how many of them it had not tried before */
-  async #eraseAll(paths: readonly string[]): Promise<number> {
+  async #eraseAll(paths: readonly string[], { isListed }: { readonly isListed: boolean }): Promise<number> {
     const fresh = paths.filter((path) => !this.#tried.has(path))
     for (const path of fresh) this.#tried.add(path)
     await inBatches(fresh, async (actor) => {
+      const isCounted = isListed || (await this.#isStored(actor))
       const erased = await this.#run(erase, { actor })
       if (erased === undefined) return
-      this.#entities++
+      if (isCounted) this.#entities++
       this.#isComplete &&= erased.isComplete
     })
     return fresh.length
+  }
+
+  /** An entity whose records cannot be read has some. */
+  #isStored(path: string): Promise<boolean> {
+    return readStored(this.#node, path).then(
+      (stored) => stored !== undefined,
+      () => true,
+    )
   }
 
   /** Undefined if the actor is already gone. */

@@ -5,7 +5,7 @@ import { CallerLink } from './caller-link.tsx'
 import { TableCard } from '../components/table.tsx'
 import type { ReactNode } from 'react'
 import type { LogView } from '../../logs/cluster-log.ts'
-import type { LogEntry } from '../../logs/log-store.ts'
+import type { LogEntry } from '../../logs/log-erasure.ts'
 
 const summaryLength = 300
 const tones = { debug: 'neutral', info: 'info', warn: 'warn', error: 'bad' } as const

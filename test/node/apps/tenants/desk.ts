@@ -1,4 +1,5 @@
 // A help desk that checks nothing by hand. Its code uses whatever key or tenant a client gives it.
+import { once } from 'node:events'
 import {
   defineApp,
   defineCommand,
@@ -91,6 +92,12 @@ export const person = defineEntity('person', {
 
 export const slots = defineQueue('slots', { concurrency: 2, perKey: { concurrency: 1 } })
 export const wait = defineWorkflow('wait', (flow) => flow.waitFor('go'), { queue: slots })
+export const queued = defineWorkflow('queued', (flow, text: string) =>
+  flow.step('hold', ({ signal }) => once(signal, 'abort').then(() => undefined), {
+    queue: slots,
+    key: `${flow.tenant}/${text}`,
+  }),
+)
 export const greeting = defineWorkflow('greeting', async (flow) => {
   await flow.sleep('pause', 1_200)
   return `hello from "${flow.tenant}"`
@@ -244,6 +251,7 @@ export const desk = defineApp({
     probe,
     job,
     wait,
+    queued,
     slots,
     { definition: greeting, tenant: 'none' },
     { definition: person, tenant: 'none' },

@@ -3,7 +3,7 @@ import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { job, org, probe, slots, ticket, wait } from './desk.ts'
+import { job, org, probe, queued, slots, ticket, wait } from './desk.ts'
 import { codeOf, serveDesk } from './served-desk.ts'
 import { runCli } from '../../../support/serve.ts'
 
@@ -82,4 +82,63 @@ test.each([0, 1])('with %i threads, nothing of the tenant stays or returns', asy
   const printed = await runCli(['tenant', 'erase', 'acme2', '--url', desk.url, '--token', desk.token])
   expect(printed).toMatchObject({ code: 0 })
   expect(JSON.stringify(printed)).toContain('The erasure is complete')
+})
+
+test.each([0, 1])('with %i threads, nothing that has quoted the tenant keeps its text', async (threads) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-tenants-'))
+  const options = { data: folder.path, threads, log: { sink() {} } }
+  const marks = { acme: 'ZEBRA', acme2: 'OTTER' }
+  {
+    await using desk = await serveDesk(options)
+    const { node } = desk
+    const shown = async () => ({
+      stuck: JSON.stringify(await node.apps.call('stuck ls')),
+      dead: JSON.stringify(await node.apps.call('dead')),
+      logs: JSON.stringify(await node.apps.stateOf('inspector').log.read({})),
+    })
+    for (const [tenant, mark] of Object.entries(marks)) {
+      await desk.found(tenant, { ann: 'owner' })
+      await node.entity(ticket, `${tenant}/1`).ask('write', `${mark} subject`)
+      const ann = desk.user('ann').client
+      const text = 'select text::int from ticket'
+      expect(await codeOf(ann.call('sql', { tenant, text }))).not.toBe('ok')
+      await ann.entity('job', `${tenant}/paused`).ask('start', { way: 'flow.ask', key: `else/${mark}` })
+      await ann
+        .entity('job', `${tenant}/single`)
+        .ask('start', { way: 'flow.ask', key: `else/LEMUR-${tenant}` })
+      node.entity(ticket, `${tenant}/1`).tell(`unknown ${mark}`)
+      for (const number of [1, 2]) await node.entity(queued, `${tenant}/${number}`).ask('start', mark)
+    }
+    await eventually(async () => {
+      const { stuck, dead, logs } = await shown()
+      for (const text of [stuck, dead, logs]) expect(text).toMatch(/(?=.*ZEBRA)(?=.*OTTER)/)
+      for (const text of [stuck, logs]) expect(text).toContain('LEMUR-acme2')
+      expect(logs).toContain('ZEBRA subject')
+      expect(await node.entity(slots, 'all').ask('status')).toEqual({ running: 2, waiting: 2 })
+    })
+    await node.admin.erase('job/acme2%2Fsingle')
+    expect(JSON.stringify(await shown())).not.toContain('LEMUR-acme2')
+    expect(filesWith(folder.path, 'LEMUR-acme2')).toEqual([])
+    expect(filesWith(folder.path, 'ZEBRA')).toContainEqual(expect.stringContaining('logs.json'))
+
+    // Its own entity, a ticket and four runs.
+    expect(await node.admin.eraseTenant('acme')).toEqual({ tenant: 'acme', entities: 6, isComplete: true })
+    for (const text of Object.values(await shown())) {
+      expect(text).not.toMatch(/ZEBRA|LEMUR/)
+      expect(text).toContain('OTTER')
+    }
+    expect(JSON.stringify(node.runtime.host.events.recent().map(({ subject }) => subject.path))).not.toMatch(
+      /(ticket|job|wait)\/acme%2F/,
+    )
+    expect(filesWith(folder.path, 'ZEBRA')).toEqual([])
+    expect(await node.admin.eraseTenant('acme')).toEqual({ tenant: 'acme', entities: 0, isComplete: true })
+    expect(await node.entity(slots, 'all').ask('status')).toEqual({ running: 1, waiting: 1 })
+  }
+  for (const text of ['ZEBRA', 'LEMUR']) expect(filesWith(folder.path, text)).toEqual([])
+  await using desk = await serveDesk(options)
+  // The interrupted step may already wait again, while its old slot lingers.
+  expect(await desk.node.entity(slots, 'all').ask('status')).toEqual({
+    running: 1,
+    waiting: expect.toBeOneOf([1, 2]),
+  })
 })

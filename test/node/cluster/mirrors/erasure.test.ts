@@ -73,3 +73,27 @@ test.each(['running', 'stopped'])('erases a %s root from every node that it has 
   await cluster.through(fill(next, 'new', 1))
   expect(await cluster.through(next.ask('notes'))).toEqual(['new'])
 })
+
+test('every node forgets the stuck and hung work and the events of an erased actor, and only those', async () => {
+  await using cluster = await open()
+  const nodes = names.map((name) => cluster.node(name).node)
+  const ada = nodes[0].entity(profile, 'ada')
+  await cluster.through(fill(ada, secret))
+  const paths = [ada.path, `${ada.path}/child`, `${ada.path}m`]
+  const fault = { code: 'workflow-broken', message: secret }
+  for (const { entityManager, runtime } of nodes)
+    for (const path of paths) {
+      entityManager.stuck.isElsewhere = () => false
+      const item = { kind: 'run', key: '', number: 0, name: 'step', fault } as const
+      entityManager.stuck.report(path, { items: [item], wakeMs: Infinity })
+      entityManager.hung.report([{ id: path, kind: 'step', path, name: 'step', sinceMs: 0 }], [])
+      runtime.host.events.log('warn', { path }, secret)
+    }
+  await cluster.through(nodes[0].admin.erase(ada))
+  for (const { entityManager, runtime } of nodes) {
+    const logged = runtime.host.events.recent().map(({ subject }) => subject.path)
+    expect(Array.from(entityManager.stuck.entries(), ([path]) => path)).toEqual([paths[2]])
+    expect(entityManager.hung.list().map(({ path }) => path)).toEqual([paths[2]])
+    expect(new Set(logged.filter((path) => paths.includes(path)))).toEqual(new Set([paths[2]]))
+  }
+})
