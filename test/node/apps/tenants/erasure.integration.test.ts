@@ -136,9 +136,8 @@ test.each([0, 1])('with %i threads, nothing that has quoted the tenant keeps its
   }
   for (const text of ['ZEBRA', 'LEMUR']) expect(filesWith(folder.path, text)).toEqual([])
   await using desk = await serveDesk(options)
-  // The interrupted step may already wait again, while its old slot lingers.
-  expect(await desk.node.entity(slots, 'all').ask('status')).toEqual({
-    running: 1,
-    waiting: expect.toBeOneOf([1, 2]),
-  })
+  // The interrupted step asks for a slot again once its run has resumed. Its old slot may still linger.
+  await expect
+    .poll(() => desk.node.entity(slots, 'all').ask('status'))
+    .toEqual({ running: 1, waiting: expect.toBeOneOf([1, 2]) })
 })
