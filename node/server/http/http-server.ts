@@ -159,7 +159,7 @@ function addRequestChecks(http: FastifyInstance, { node, guard, authenticator, t
 const monitoringApps: ReadonlySet<string> = new Set(['inspector', 'telemetry'])
 
 async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContext): Promise<void> {
-  await addSecurityHeaders(http, options.corsOrigins ?? [])
+  addSecurityHeaders(http, options.corsOrigins ?? [])
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
       if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)
