@@ -87,6 +87,8 @@ export class Envelope {
   readonly origin: Origin | undefined
   /** Whether it came from or through another node. */
   readonly isFromPeer: boolean
+  /** Only for `gate-of.ts`. A gate refers to its message, so a WeakMap would keep both until a full collection. */
+  gate: object | undefined
 
   // Positional parameters avoid an extra allocation per message.
   // oxlint-disable-next-line max-params
@@ -139,7 +141,7 @@ export interface CallContext extends CallHeader {
 export class CallEnvelope extends Envelope {
   readonly #call: CallContext
 
-  constructor({ to, name, payload, from, origin, isFromPeer }: Omit<Envelope, 'call'>, call: CallContext) {
+  constructor({ to, name, payload, from, origin, isFromPeer }: Omit<Envelope, 'call' | 'gate'>, call: CallContext) {
     super(to, name, payload, from, origin, isFromPeer)
     this.#call = call
   }
