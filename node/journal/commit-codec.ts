@@ -2,6 +2,7 @@
 import { parseCommit, patchFormat, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
+import { copyIfPlain } from '../../transports/codec/plain.ts'
 import { Fault } from '../../runtime/faults/fault.ts'
 import { recordBytesMax } from '../../runtime/contracts/journal.ts'
 import {
@@ -65,6 +66,13 @@ export class BodyCodec implements CommitCodec {
     const { bytes } = this.#encoder.encode(row, row.length)
     if (bytes.byteLength > recordBytesMax) throw tooLarge(bytes.byteLength, attempt)
     return bytes
+  }
+
+  copy(value: unknown, attempt: string): unknown {
+    return (
+      copyIfPlain(value) ??
+      this.decode(Uint8Array.from(this.encode({ replies: [['', value]] }, attempt))).replies?.[0]?.[1]
+    )
   }
 
   /** An entity has already encoded its state to see whether it has changed, and this saves encoding it again. */

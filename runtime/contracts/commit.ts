@@ -102,6 +102,8 @@ export type CommitCause = readonly [message: string, caller: string | null]
 export interface CommitCodec {
   /** @returns bytes that are good until the next call @throws {Fault} `payload-unencodable` `payload-too-large` */
   encode(commit: Commit, attempt: string): Uint8Array
+  /** What a value would be after it was stored and read. @throws {Fault} those of `encode` */
+  copy(value: unknown, attempt: string): unknown
   /** Adds a cause to an encoded commit that has none, if it fits. @returns bytes that are good until the next call */
   withCause?(body: Uint8Array, cause: CommitCause): Uint8Array
   /**

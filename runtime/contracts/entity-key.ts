@@ -15,6 +15,8 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 /** Compound keys such as `a/b` are common, and a query may name hundreds. */
 const asciiEscapes = Array.from({ length: 128 }, (_, code) => escapeOf(String.fromCharCode(code)))
+/** The last key that needed escapes. A new ref's key is encoded once, and then decoded by each layer that checks its path. */
+const lastEscaped = { key: '/', segment: '%2F' }
 
 /** The path of an entity. @throws {Fault} `name-invalid` */
 export function entityPath({ name }: { readonly name: string }, key: unknown): string {
@@ -28,6 +30,7 @@ export function entityPath({ name }: { readonly name: string }, key: unknown): s
 
 /** Returns undefined unless the segment is the one encoding of a key. */
 export function decodeKey(segment: string): string | undefined {
+  if (segment === lastEscaped.segment) return lastEscaped.key
   if (plainName.test(segment)) return segment
   try {
     const key = segment.startsWith(compactPrefix)
@@ -42,8 +45,11 @@ export function decodeKey(segment: string): string | undefined {
 function encodeKey(key: string): string {
   if (plainName.test(key)) return key
   const escaped = key.replaceAll(needsEscape, (one) => asciiEscapes[one.charCodeAt(0)] ?? escapeOf(one))
-  if (escaped !== '' && escaped.length <= readableLength) return escaped
-  return compactPrefix + toBase64(encoder.encode(key), 'base64url')
+  if (escaped === '' || escaped.length > readableLength)
+    return compactPrefix + toBase64(encoder.encode(key), 'base64url')
+  lastEscaped.key = key
+  lastEscaped.segment = escaped
+  return escaped
 }
 
 function escapeOf(character: string): string {

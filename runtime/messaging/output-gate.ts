@@ -101,7 +101,6 @@ export class OutputGate implements Gate {
   copy<T>(value: T): T {
     const isRefusedText = typeof value === 'string' && !value.isWellFormed()
     if (Object(value) !== value && typeof value !== 'symbol' && !isRefusedText) return value
-    const bytes = this.#codec.encode({ replies: [['', value]] }, 'send a message or reply')
-    return this.#codec.decode(Uint8Array.from(bytes)).replies?.[0]?.[1] as T
+    return this.#codec.copy(value, 'send a message or reply') as T
   }
 }

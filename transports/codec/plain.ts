@@ -30,13 +30,28 @@ export function plainBytes(value: unknown): number {
   return bytesOf(value, 0)
 }
 
-/** A deep copy of a value that `plainBytes` has accepted. */
+/** A deep copy of a value that `plainBytes` has accepted. It equals what encoding and decoding would give. */
 export function copyPlain(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(copyPlain)
-  const copy: Record<string, unknown> = { ...value }
-  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyPlain(copy[key])
-  return copy
+  // A list may have a property named `map` or `constructor`, and a spread would copy an object's symbols.
+  if (Array.isArray(value)) {
+    const list: unknown[] = []
+    for (let index = 0; index < value.length; index++) list.push(copyPlain(value[index]))
+    return list
+  }
+  const record: Record<string, unknown> = {}
+  for (const key in value) record[key] = copyPlain((value as Record<string, unknown>)[key])
+  return record
+}
+
+/** Undefined if the value needs the codec, which also reports a getter that throws. */
+export function copyIfPlain(value: unknown): object | undefined {
+  if (typeof value !== 'object' || value === null) return undefined
+  try {
+    return plainBytes(value) < 0 ? undefined : (copyPlain(value) as object)
+  } catch {
+    return undefined
+  }
 }
 
 /** The previous payload's keys in visit order. The next payload usually has the same ones. */
