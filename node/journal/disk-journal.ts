@@ -211,6 +211,10 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return this.#recent.since(type, from, this.tip)
   }
 
+  takeRecent(type: string, from: number, to: number): readonly RecentRecord[] | undefined {
+    return this.#recent.take(type, { from, to }, this.tip)
+  }
+
   release(id: string, epoch: number): void {
     this.#owners.release(id, epoch)
   }

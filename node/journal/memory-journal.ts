@@ -184,6 +184,10 @@ export class MemoryJournal implements Journal {
     return this.#recent.since(type, from, this.#tip)
   }
 
+  takeRecent(type: string, from: number, to: number): readonly RecentRecord[] | undefined {
+    return this.#recent.take(type, { from, to }, this.#tip)
+  }
+
   onTip(listener: () => void): () => void {
     // Wrap, so that the same function can subscribe twice.
     const own = (): void => listener()

@@ -198,6 +198,11 @@ export interface Journal {
   /** A type's durable records from a position on, if they are still in memory. The first call starts keeping them. */
   recent?(type: string, from: number): readonly RecentRecord[] | undefined
   /**
+   * Like `recent`, for the type's index, which reads each range once and needs no bodies. After the first call, far more
+   * records are kept until a call has passed them. @internal
+   */
+  takeRecent?(type: string, from: number, to: number): readonly RecentRecord[] | undefined
+  /**
    * Whether durable records may be missing, through corruption or through tail damage that looks like a torn write.
    * Omitted if unknown.
    */

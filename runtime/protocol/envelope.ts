@@ -141,7 +141,10 @@ export interface CallContext extends CallHeader {
 export class CallEnvelope extends Envelope {
   readonly #call: CallContext
 
-  constructor({ to, name, payload, from, origin, isFromPeer }: Omit<Envelope, 'call' | 'gate'>, call: CallContext) {
+  constructor(
+    { to, name, payload, from, origin, isFromPeer }: Omit<Envelope, 'call' | 'gate'>,
+    call: CallContext,
+  ) {
     super(to, name, payload, from, origin, isFromPeer)
     this.#call = call
   }

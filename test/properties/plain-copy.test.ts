@@ -9,7 +9,10 @@ import { createRoundTrip } from '../../transports/codec/round-trip.ts'
 import { attempt, LaneCodec, send } from '../transports/codec/round-trip.ts'
 
 const key = fc.oneof(
-  { weight: 6, arbitrary: fc.constantFrom('a', 'b', 'z', '', '0', '7', '-1', 'toJSON', 'length', 'toString') },
+  {
+    weight: 6,
+    arbitrary: fc.constantFrom('a', 'b', 'z', '', '0', '7', '-1', 'toJSON', 'length', 'toString'),
+  },
   { weight: 3, arbitrary: fc.string({ unit: 'grapheme', maxLength: 3 }) },
   fc.constantFrom('__proto__', 'constructor', '__keys__', '\ud800', '\ufeffa'),
 )

@@ -131,6 +131,10 @@ export class MirroredJournal implements Journal {
     return this.own.recent?.(type, from)
   }
 
+  takeRecent(type: string, from: number, to: number): readonly RecentRecord[] | undefined {
+    return this.own.takeRecent?.(type, from, to)
+  }
+
   onTip(listener: () => void): () => void {
     return this.own.onTip(listener)
   }

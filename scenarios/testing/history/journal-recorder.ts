@@ -113,6 +113,10 @@ export class JournalRecorder implements Journal {
     return this.#journal.recent?.(type, from)
   }
 
+  takeRecent(type: string, from: number, to: number): readonly RecentRecord[] | undefined {
+    return this.#journal.takeRecent?.(type, from, to)
+  }
+
   onTip(listener: () => void): () => void {
     return this.#journal.onTip(listener)
   }

@@ -40,8 +40,16 @@ test.each([
   ['/own/late', policy, 'DENY', 'origin'],
 ])('%s has its headers', async (path, ...expected) => {
   for (const method of path === '/raw' ? ['GET'] : ['GET', 'HEAD']) {
-    const { status, headers } = await fetch(service.url + path, { method, headers: { 'x-site': 'a.example' } })
-    const names = ['content-security-policy', 'x-frame-options', 'referrer-policy', 'strict-transport-security']
+    const { status, headers } = await fetch(service.url + path, {
+      method,
+      headers: { 'x-site': 'a.example' },
+    })
+    const names = [
+      'content-security-policy',
+      'x-frame-options',
+      'referrer-policy',
+      'strict-transport-security',
+    ]
     expect([status, ...names.map((name) => headers.get(name))]).toEqual([200, ...expected, null])
   }
 })

@@ -94,7 +94,7 @@ export class SqliteDatabase implements IndexDatabase {
 
   async changes(type: string, from: number, to: number): Promise<ChangePage> {
     if ((this.#journal.endOf?.(type) ?? Infinity) <= from) return { changes: [], next: to }
-    const recent = this.#journal.recent?.(type, from)?.filter(({ position }) => position < to)
+    const recent = this.#journal.takeRecent?.(type, from, to)
     if (recent !== undefined)
       return { changes: [...(changesByType(recent).get(type)?.values() ?? [])], next: to }
     if (this.#scan?.from !== from) this.#scan = { from, page: this.#read(from, to) }
