@@ -28,6 +28,8 @@ export interface RowItems {
   readonly list: () => Item[]
 }
 
+const noItems: RowItems = { digest: null, list: () => [] }
+
 export function itemsOf({ fields: places, orders }: TableLayout, fields: IndexFields | null): RowItems {
   const members: Item[] = []
   for (const [name, place] of places) for (const key of itemKeys(fields?.[name])) members.push([place, key])
@@ -42,9 +44,10 @@ export function itemsOf({ fields: places, orders }: TableLayout, fields: IndexFi
           ])
     }
   const text = String(fields?.[searchField] ?? '')
+  if (members.length + text.length === 0) return noItems
   const described = members.map(([place, key]) => `${place} ${toBase64(key)}`).join()
   return {
-    digest: members.length + text.length === 0 ? null : digestOf(`${described}\n${text}`),
+    digest: digestOf(`${described}\n${text}`),
     list: () => [...members, ...wordsOf(text).map((word): Item => [wordsPlace, sortKey(word)])],
   }
 }

@@ -5,6 +5,7 @@ import { closed } from '../../../../journal/append-faults.ts'
 import { Fault } from '../../../../../runtime/faults/fault.ts'
 import { ownTablesPolicy } from '../index-policy.ts'
 import { integerTallies } from './sqlite-sums.ts'
+import { packRows } from './packed-rows.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
 import { Mutex } from '../../../../../runtime/base/mutex.ts'
@@ -60,7 +61,7 @@ export class SqliteDatabase implements IndexDatabase {
   }
 
   async putRows(write: RowWrite): Promise<string[]> {
-    return (await this.#run(write)) as string[]
+    return (await this.#run(packRows(write))) as string[]
   }
 
   async createTable(name: string, columns: string): Promise<void> {

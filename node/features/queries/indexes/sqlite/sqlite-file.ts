@@ -1,9 +1,11 @@
 // Runs statements on the SQLite file of a node's indexes. A damaged file is deleted, because it can be rebuilt.
 import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
+import { unpackRows } from './packed-rows.ts'
 import { withSums } from './sqlite-sums.ts'
 import type { StatementSync } from 'node:sqlite'
 import type { RowWrite } from '../index-database.ts'
+import type { PackedRows } from './packed-rows.ts'
 import type { SqlValue } from '../../plan/index-items.ts'
 
 const statementsMax = 256
@@ -31,7 +33,7 @@ interface SqliteScan {
   readonly values: readonly SqlValue[]
 }
 
-export type SqliteRequest = SqliteStatement | SqliteScan | RowWrite | { readonly discard: true }
+export type SqliteRequest = SqliteStatement | SqliteScan | PackedRows | { readonly discard: true }
 
 export type SqliteReply = { readonly rows: unknown[] } | { readonly error: string }
 
@@ -55,7 +57,7 @@ export class SqliteFile {
     if ('scan' in request) return this.#scan(request)
     try {
       const database = (this.#database ??= this.#open())
-      if ('onConflict' in request) return this.#putRows(database, request)
+      if ('onConflict' in request) return this.#putRows(database, unpackRows(request))
       const { sql, rows } = request
       const statement = this.#prepare(database, sql)
       if (rows.length === 1) return statement.all(...bindable(rows[0] ?? []))
