@@ -95,6 +95,10 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 }> {
   // A filter by the caller is not evaluated while there are no rows.
   const namesCaller = /\.caller\b/.test(String(run))
+  const refuse = (): Fault =>
+    new Fault('handler-read-only', `Cannot send a message: "${spec.name}" is a read`, {
+      hint: 'Use its query and get, or defineCommand.',
+    })
   const command = defineCommand({
     summary: `Read "${spec.name}".`,
     ...spec,
@@ -102,10 +106,7 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
     parameters: parametersOf(input),
     async run(given, context: AppCommandContext) {
       const errand = contextErrand() ?? { refuse: undefined }
-      errand.refuse = () =>
-        new Fault('handler-read-only', `Cannot send a message: "${spec.name}" is a read`, {
-          hint: 'Use its query and get, or defineCommand.',
-        })
+      errand.refuse = refuse
       const loans: Loans = []
       const memory = new ReadMemory(spec.name, context.node.runtime.host.clock)
       const scope = new ReadScope()
@@ -130,6 +131,40 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
   return { ...command, inputSchema: input, isRead: true } as never
 }
 
+const asker = Symbol('asker')
+
+interface HasAsker {
+  readonly [asker]: Pick<AppCommandContext, 'caller' | 'tenantRoles'> & {
+    readonly watched: WatchedCall | undefined
+    readonly scope: ReadScope
+  }
+}
+
+/**
+ * They are own properties of a context, so that a spread keeps them. All contexts share these functions, because V8 would
+ * allocate new getters in the old generation, and they would keep the whole request alive.
+ */
+const askerGetters: PropertyDescriptorMap = {
+  caller: {
+    enumerable: true,
+    configurable: true,
+    get(this: HasAsker) {
+      const { watched, scope, caller } = this[asker]
+      watched?.usesCaller()
+      return scope.hand(caller)
+    },
+  },
+  tenantRoles: {
+    enumerable: true,
+    configurable: true,
+    get(this: HasAsker) {
+      const { watched, tenantRoles } = this[asker]
+      watched?.usesCaller()
+      return tenantRoles
+    },
+  },
+}
+
 function readContext(
   name: string,
   { app, node, caller, tenant, tenantRoles, watched }: AppCommandContext & { readonly watched?: WatchedCall },
@@ -148,16 +183,9 @@ function readContext(
       },
     )
   }
-  return {
-    get caller() {
-      watched?.usesCaller()
-      return scope.hand(caller)
-    },
+  const context: Omit<ReadContext, 'caller' | 'tenantRoles'> & HasAsker = {
+    [asker]: { caller, tenantRoles, watched, scope },
     tenant,
-    get tenantRoles() {
-      watched?.usesCaller()
-      return tenantRoles
-    },
     async query(definition, given = {}) {
       const type = definition.name
       const query = tenancy?.limitQuery(type, given as Query, reach) ?? (given as Query)
@@ -217,6 +245,7 @@ function readContext(
       return state as never
     },
   }
+  return Object.defineProperties(context, askerGetters) as ReadContext & HasAsker
 }
 
 /** Describes a schema's fields for the command line, URLs and OpenAPI, if its library can list them. */

@@ -16,6 +16,36 @@ interface RunOptions {
   readonly clock: Clock
 }
 
+/** V8 would allocate the getters of an object literal in the old generation, and they would keep the whole request alive. */
+class CommandErrand implements Errand {
+  metadata: Errand['metadata'] = undefined
+  keyCaller: string | undefined = undefined
+  readonly idempotencyKey: string | undefined
+  readonly #clock: Clock
+  readonly #keysEndMs: number
+  #work: RepeatedWork | undefined
+
+  constructor(idempotencyKey: string | undefined, work: RepeatedWork | undefined, clock: Clock) {
+    this.idempotencyKey = idempotencyKey
+    this.#work = work
+    this.#clock = clock
+    this.#keysEndMs = work === undefined ? 0 : clock.now() + keepKeysMsDefault
+  }
+
+  get nextKey(): RepeatedWork['nextKey'] {
+    return this.#unexpiredWork()?.nextKey
+  }
+
+  get keyedCall(): RepeatedWork['keyedCall'] {
+    return this.#unexpiredWork()?.keyedCall
+  }
+
+  /** Work that the command has not awaited is repeated too. A connection that it has opened stops paying for keys once they expire. */
+  #unexpiredWork(): RepeatedWork | undefined {
+    return (this.#work &&= this.#clock.now() < this.#keysEndMs ? this.#work : undefined)
+  }
+}
+
 export async function runAsCaller(
   {
     caller,
@@ -36,23 +66,12 @@ export async function runAsCaller(
       ? undefined
       : { traceparent, ...(tracestate && { tracestate }), ...(baggage && { baggage }) }
   // A command that another one calls is repeated with it.
-  let work: RepeatedWork | undefined =
+  const work =
     idempotencyKey === undefined ? outer : { nextKey: derivedKeys(idempotencyKey), keyedCall: claims }
-  // Work that `run` has not awaited is repeated too. A connection that it has opened stops paying for keys once they expire.
-  const keysEndMs = clock.now() + keepKeysMsDefault
-  const keys = (): RepeatedWork | undefined => (work &&= clock.now() < keysEndMs ? work : undefined)
+  const errand = new CommandErrand(idempotencyKey, work, clock)
   const isSystem = caller.id === system.id && caller.kind === 'system'
-  const errand: Errand = {
-    metadata: isSystem ? trace : { caller: caller.id, ...trace },
-    idempotencyKey,
-    keyCaller: isSystem ? undefined : caller.id,
-    get nextKey() {
-      return keys()?.nextKey
-    },
-    get keyedCall() {
-      return keys()?.keyedCall
-    },
-  }
+  errand.metadata = isSystem ? trace : { caller: caller.id, ...trace }
+  errand.keyCaller = isSystem ? undefined : caller.id
   const within = <T>(part: () => T): T => withScope(scope, () => withErrand(errand, part))
   if (isStream) return readWithin(errand, within, (await within(run)) as AsyncIterable<unknown>)
   try {
