@@ -143,13 +143,17 @@ export class CommandRunner {
     input: Record<string, unknown>,
     known: Record<string, string | undefined> = {},
   ): Record<string, string | undefined> {
-    const names = risk === 'high' ? Object.keys(parameters).filter((name) => parameters[name]?.namesUser) : []
+    const ids: Record<string, string | undefined> = {}
+    if (risk !== 'high') return ids
     const { provider } = this.#access
-    const idOf = (name: unknown): string | undefined =>
-      typeof name === 'string' && provider?.auditedId !== undefined
-        ? provider.auditedId(name)
-        : (name as string)
-    return Object.fromEntries(names.map((name) => [name, known[name] ?? idOf(input[name])]))
+    for (const name in parameters) {
+      if (parameters[name]?.namesUser !== true) continue
+      const user = input[name] as string
+      ids[name] =
+        known[name] ??
+        (typeof user === 'string' && provider?.auditedId !== undefined ? provider.auditedId(user) : user)
+    }
+    return ids
   }
 
   async #prepare(
@@ -200,7 +204,7 @@ export class CommandRunner {
       run:
         attempt === undefined ? run : () => this.#access.recordIntent(request, caller, audited()).then(run),
       audit: (fault) => {
-        if (command.risk !== 'high') return
+        if (command.risk !== 'high' || !this.#access.isAudited) return
         const details = { ...audited(), ...(fault && { fault: fault.code }) }
         this.#access.audit({ ...request, caller, details, outcome: fault === undefined ? 'ok' : 'failed' })
       },

@@ -195,6 +195,11 @@ export class Access {
     })
   }
 
+  /** Whether anything receives audit events. */
+  get isAudited(): boolean {
+    return this.#listeners.size > 0
+  }
+
   /** Returns a function that removes the listener. */
   onAudit(listener: (event: AuditEvent) => void): () => void {
     this.#listeners.add(listener)
@@ -224,7 +229,7 @@ export class Access {
   }
 
   audit({ action, caller = system, outcome = 'ok', resource, details }: AuditEntry): void {
-    if (this.#listeners.size === 0) return
+    if (!this.isAudited) return
     const event: AuditEvent = {
       at: Math.floor(this.#now()),
       node: this.#nodeName,

@@ -2,7 +2,7 @@
 import { escapeText } from '../../../runtime/faults/escape.ts'
 import { Fault } from '../../../runtime/faults/fault.ts'
 import { suggestName } from '../../../runtime/faults/suggest-name.ts'
-import { durationText, optionWords, parametersOf, usageOf } from './usage.ts'
+import { durationText, optionWords, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameters.ts'
 import type { AnySignature } from './signature.ts'
 
@@ -19,11 +19,12 @@ export function inputOf(
   signature: Declared,
   given: Readonly<Record<string, unknown>>,
 ): Record<string, unknown> {
-  const parameters = parametersOf(signature)
-  const unknown = Object.keys(given).find((key) => !parameters.some(([name]) => name === key))
-  if (unknown !== undefined) throw optionUnknown(signature, unknown, true)
+  const { parameters } = signature
+  const names = Object.keys(parameters)
+  for (const key of Object.keys(given)) if (!names.includes(key)) throw optionUnknown(signature, key, true)
   const input: Record<string, unknown> = {}
-  for (const [name, parameter] of parameters) input[name] = valueOf(signature, name, parameter, given[name])
+  for (const name of names)
+    input[name] = valueOf(signature, name, parameters[name] as AnyParameter, given[name])
   return input
 }
 

@@ -24,11 +24,9 @@ export async function validateInput(
       json('', inputSchema),
       given,
     )) as Record<string, unknown>
-  const present = Object.entries(given).filter(
-    ([name, value]) => value !== null || isJsonValue(parameters[name]),
-  )
-  const input = inputOf(signature, Object.fromEntries(present))
-  for (const [name, parameter] of Object.entries(parameters)) {
+  const input = inputOf(signature, withoutNulls(parameters, given))
+  for (const name of Object.keys(parameters)) {
+    const parameter = parameters[name] as AnyParameter
     const value = input[name]
     if (value === undefined || value === parameter.fallback) {
       input[name] = copyOf(value)
@@ -37,9 +35,21 @@ export async function validateInput(
     const place = { command: signature.name, name }
     if (parameter.isRepeated === true)
       input[name] = await Promise.all([value].flat().map((one) => convert(place, parameter, one)))
-    else input[name] = await convert(place, parameter, value)
+    else if (needsConversion(parameter, value)) input[name] = await convert(place, parameter, value)
   }
   return input
+}
+
+/** A copy, because inherited and hidden properties are not input. */
+function withoutNulls(parameters: AnySignature['parameters'], given: object): Record<string, unknown> {
+  const present: Record<string, unknown> = { ...given }
+  for (const name in present)
+    if (present[name] === null && !isJsonValue(parameters[name])) Reflect.deleteProperty(present, name)
+  return present
+}
+
+function needsConversion({ kind, schema }: AnyParameter, value: unknown): boolean {
+  return schema !== undefined || kind === 'content' || value instanceof LocalFile
 }
 
 /** A command may change its input, which must not change the default for the next caller. */

@@ -33,19 +33,19 @@ function withKeys(
   keys: readonly string[],
   shards: ShardSet,
 ): QueryResult | undefined {
-  const found = new Set<Row>()
+  const found: Row[] = []
   let bytes = 0
   for (const key of keys) {
     const row = memory.get(pathOf(name, key))
     if (row === undefined) return undefined
     row.isUsed = true
-    if (row.data !== null && shards.has(row.shard)) found.add(row)
+    if (row.data !== null && shards.has(row.shard)) found.push(row)
     bytes += row.data?.byteLength ?? 0
   }
   if (bytes > queryBytesMax) return undefined
-  const rows = [...found]
-    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
-    .map(({ key, fields }) => ({ key, fields: copyData(fields as IndexFields) }))
+  const ordered =
+    found.length > 1 ? [...new Set(found)].toSorted((a, b) => (a.path < b.path ? -1 : 1)) : found
+  const rows = ordered.map(({ key, fields }) => ({ key, fields: copyData(fields as IndexFields) }))
   return { rows, next: null, isComplete: true }
 }
 

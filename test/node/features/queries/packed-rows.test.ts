@@ -17,7 +17,9 @@ test('unpacking a clone of packed rows gives the rows', () => {
       items: fc.option(fc.array(fc.tuple(fc.nat(120), bytes)), { nil: undefined }),
     }
     const columns = Array.from({ length }, (_, place) => `f${place}`)
-    return fc.array(fc.record(row, plain)).map((rows) => ({ name: 't', columns, rows, onConflict: 'do nothing' }))
+    return fc
+      .array(fc.record(row, plain))
+      .map((rows) => ({ name: 't', columns, rows, onConflict: 'do nothing' }))
   })
   fc.assert(
     fc.property(write, (sent) => {
