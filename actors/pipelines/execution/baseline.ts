@@ -7,11 +7,14 @@ import { ShapeCheck } from '../connectors/series/shape.ts'
 import { quoteName } from '../data/columns.ts'
 import { filledColumns } from '../data/filled-columns.ts'
 import { checkJoins } from '../review/query-checks.ts'
+import { parseQuery } from '../transforms/sql.ts'
 import { scopeOf } from './checkpoint.ts'
 import { resolveEndpoint } from './endpoint.ts'
 import { hasOptionalFields } from './stored-schema.ts'
+import { accumulates } from './targets.ts'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
+import type { Consumers } from '../definition/graph.ts'
 import type { TaskSpec } from '../definition/pipeline.ts'
 import type { Baseline, Checkpoint } from './checkpoint.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
@@ -50,10 +53,36 @@ const definitionOf = ({ read = {} }: TaskSpec, scope: string): string =>
  * For the reader of a source's files. Undefined outside a run. The shape belongs to the files, so it outlasts an edit
  * of how they are read, such as the answer to a question about a new file.
  */
-export function shapeCheckOf(scope: string, context: BaselineContext): ShapeCheck | undefined {
+export function shapeCheckOf(
+  scope: string,
+  context: BaselineContext,
+  comparesValues = true,
+): ShapeCheck | undefined {
   if (context.onMissing === undefined) return undefined
   const shape = context.checkpoint?.scope === scope ? context.checkpoint.baseline?.shape : undefined
-  return new ShapeCheck(context.workspace, shape, (message) => report(context, message, ''))
+  return new ShapeCheck(context.workspace, shape, (message) => report(context, message, ''), comparesValues)
+}
+
+/**
+ * Whether the source's records only become further rows of tables. A missing field is then null, and a sink widens its
+ * column or asks for `convert`, so neither gives a wrong figure. A total would leave such values out unnoticed.
+ */
+export async function onlyAddsRecords(
+  source: Resolved,
+  consumers: Consumers | undefined,
+  workspace: Workspace,
+): Promise<boolean> {
+  const { sinks = [], transforms = [] } = consumers ?? {}
+  if (!hasOptionalFields(source) || sinks.length === 0 || !sinks.every(accumulates)) return false
+  for (const code of new Set(transforms.flat())) {
+    if (typeof code !== 'string') continue
+    // A script is no query, and sees one row at a time.
+    const query = await parseQuery(workspace, code).catch((error: unknown) => {
+      if (!Fault.is(error) || error.code !== 'sql-invalid') throw error
+    })
+    if (query?.total !== undefined) return false
+  }
+  return true
 }
 
 /** Throws `rows-missing` if the rows have none of the columns that the same definition has read before. */

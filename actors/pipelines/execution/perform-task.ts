@@ -13,7 +13,7 @@ import { startPython } from '../transforms/python.ts'
 import { runRedact } from '../transforms/redact.ts'
 import { runScript, startJavaScript } from '../transforms/script.ts'
 import { parseQuery, runSql } from '../transforms/sql.ts'
-import { judgeJoins, judgeSource, judgeTarget, shapeCheckOf } from './baseline.ts'
+import { judgeJoins, judgeSource, judgeTarget, onlyAddsRecords, shapeCheckOf } from './baseline.ts'
 import { scopeOf } from './checkpoint.ts'
 import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
@@ -78,7 +78,8 @@ export async function performTask(
       )
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
-    const shapeCheck = shapeCheckOf(scopeOf(stable), context)
+    const comparesValues = !(await onlyAddsRecords(source, context.consumers, workspace))
+    const shapeCheck = shapeCheckOf(scopeOf(stable), context, comparesValues)
     const result = await readSource(source, {
       ...context,
       shape: shapeCheck,

@@ -24,6 +24,8 @@ export interface SinkNeeds {
   readonly targets: Targets | undefined
 }
 
+export const accumulates = (sink: Endpoint): boolean => sink['mode'] === 'append' || sink['mode'] === 'upsert'
+
 export async function needsOfSinks(
   consumers: Consumers | undefined,
   resolve: (sink: Endpoint) => Promise<Resolved>,
@@ -45,7 +47,7 @@ export async function needsOfSinks(
     upsertKey: isDirect
       ? (resolved[upserts.indexOf(true)]?.options['key'] as string[] | undefined)
       : undefined,
-    isAccumulated: sinks.some((sink) => sink['mode'] === 'append' || sink['mode'] === 'upsert'),
+    isAccumulated: sinks.some(accumulates),
     replacesChildren: sinks.map((sink) => sink['parent'] !== undefined),
     isReplaced: replaces.includes(true),
     isPostgresCopy: isDirect && resolved.every((sink) => sink?.connector.name === 'postgres'),

@@ -57,10 +57,20 @@ export class ShapeCheck {
   shape: Shape | undefined
   readonly #workspace: Workspace
   readonly #stop: (message: string) => void
+  readonly #comparesValues: boolean
   #problems: string[] = []
 
-  /** @param stop throws, unless the run has been accepted */
-  constructor(workspace: Workspace, shape: Shape | undefined, stop: (message: string) => void) {
+  /**
+   * @param stop throws, unless the run has been accepted
+   * @param comparesValues otherwise a column may change its type or lack values, and the shape only records that
+   */
+  constructor(
+    workspace: Workspace,
+    shape: Shape | undefined,
+    stop: (message: string) => void,
+    comparesValues: boolean,
+  ) {
+    this.#comparesValues = comparesValues
     this.#workspace = workspace
     this.shape = shape
     this.#stop = stop
@@ -80,7 +90,7 @@ export class ShapeCheck {
     const gaps = new Map(all.columns.map((column, index) => [column, Number(row[index])]))
     const used = all.columns.filter((column) => gaps.get(column) !== all.rows)
     this.#problems = []
-    if (this.shape !== undefined) {
+    if (this.shape !== undefined && this.#comparesValues) {
       this.#checkTypes(used, reading)
       await this.#checkRows(this.shape, reading)
     }
@@ -152,7 +162,7 @@ export class ShapeCheck {
       // A new column has no accepted share, and passes.
       const share = accepted.get(name)
       const odd = files.find((file) => share !== undefined && isUnusual(file, share))
-      if (odd === undefined) continue
+      if (odd === undefined || !this.#comparesValues) continue
       const row = await this.#workspace.value(
         `SELECT min("$row") FROM ${numbered(all)} WHERE "$row" >= ${odd.span.firstRow} AND ${lacks(column)}`,
       )

@@ -84,6 +84,39 @@ test.for(kinds.map((kind, index) => [kind, orders[index]]))(
   },
 )
 
+const appended = { path: 'w.db', table: 't', mode: 'append' }
+const totalSql = 'SELECT sum(TRY_CAST(amount AS DOUBLE)) AS total FROM sales'
+
+test.for([
+  ['appended', undefined, { sql: 'FROM sales' }, [appended]],
+  [
+    'upserted by a script',
+    undefined,
+    { javascript: 'const transform = ({ id }) => ({ id })' },
+    [{ ...appended, mode: 'upsert', key: ['id'] }],
+  ],
+  ['appended as a total', 'rows-missing', { sql: totalSql }, [appended]],
+  ['also written to a report', 'rows-missing', { sql: 'FROM sales' }, [appended, { path: 'out.csv' }]],
+])(
+  'records that change a type or lack a field, and are %s, end with the fault %s',
+  async ([, code, step, sinks]) => {
+    const tasks = {
+      sales: { read: { path: 'in.jsonl' } },
+      step: { inputs: ['sales'], ...step },
+      ...Object.fromEntries(sinks.map((write, index) => [`load${index}`, { inputs: ['step'], write }])),
+    }
+    for (const amount of ['soon', undefined]) {
+      const { put, run } = project({ 'in.jsonl': '{"id":1,"amount":5}\n' })
+      expect((await run({ tasks })).fault).toBeUndefined()
+      put(
+        'in.jsonl',
+        [2, 3].map((id) => `${JSON.stringify({ id, amount: id === 2 ? amount : null })}\n`).join(''),
+      )
+      expect((await run({ tasks })).fault?.code).toBe(code)
+    }
+  },
+)
+
 test('a file at a URL keeps its shape', async () => {
   let body = 'shop,day,amount\nnorth,2026-03-01,7\n'
   const tasks = summing({ connector: 'http-file', url: await api(() => body), format: 'csv' })
