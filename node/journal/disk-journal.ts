@@ -159,6 +159,10 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return this.#recovery.recover(id, epoch, take)
   }
 
+  claimUnused(id: string): Claim | undefined {
+    return this.#closing === undefined ? this.#recovery.claimUnused(id) : undefined
+  }
+
   async follow(id: string, epoch: number): Promise<number> {
     this.#checkOpen(`copy "${id}"`)
     return this.#recovery.follow(id, epoch)

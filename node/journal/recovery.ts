@@ -70,8 +70,9 @@ export class Recovery {
     owner.claimed = undefined
     owner.claimants++
     try {
-      await owner.settled()
-      const cursor = await this.#join(owner, { wanted, isFollowing: false })
+      const cursor = this.#isInMemory(owner)
+        ? this.#claim({ owner, wanted, isFollowing: false })
+        : await this.#join(owner, { wanted, isFollowing: false })
       await this.#deliver(cursor, take).catch((error: unknown) => {
         // The caller never received the claim, so release it here.
         owners.release(id, cursor.claim.epoch)
@@ -92,17 +93,42 @@ export class Recovery {
     owner.claimed = undefined
     owner.claimants++
     try {
-      await owner.settled()
-      return (await this.#join(owner, { wanted: epoch, isFollowing: true })).claim.seq
+      const cursor = this.#isInMemory(owner)
+        ? this.#claim({ owner, wanted: epoch, isFollowing: true })
+        : await this.#join(owner, { wanted: epoch, isFollowing: true })
+      return cursor.claim.seq
     } finally {
       owner.claimants--
       owners.evictIfIdle(owner)
     }
   }
 
-  /** Batches the claims made in one turn. */
-  #join(owner: Owner, request: Pick<ClaimRequest, 'wanted' | 'isFollowing'>): Promise<RecoveryCursor> {
-    return new Promise((resolve, reject) => {
+  /** See `Journal.claimUnused`. */
+  claimUnused(id: string): Claim | undefined {
+    const { owners, index } = this.#deps
+    if (this.#mayLackRecords || owners.get(id) !== undefined || !index.lacksHead(id)) return undefined
+    const owner = owners.getOrCreate(id)
+    owner.stored = null
+    return this.#claim({ owner, wanted: undefined, isFollowing: false }).claim
+  }
+
+  get #mayLackRecords(): boolean {
+    return this.#deps.damage.suspectUntil > 0
+  }
+
+  /** Whether the only claim in progress needs neither the index nor its lock, which each checkpoint holds. */
+  #isInMemory(owner: Owner): boolean {
+    if (owner.claimants > 1 || owner.pending > 0 || this.#mayLackRecords) return false
+    if (owner.stored === undefined && owner.records.length === 0 && this.#deps.index.lacksHead(owner.id))
+      owner.stored = null
+    if (owner.stored === undefined) return false
+    return owner.stored === null || owner.records.some(({ kind }) => kind === 'whole')
+  }
+
+  /** Waits for the appends in flight, and batches the claims made in one turn. */
+  async #join(owner: Owner, request: Pick<ClaimRequest, 'wanted' | 'isFollowing'>): Promise<RecoveryCursor> {
+    await owner.settled()
+    return await new Promise((resolve, reject) => {
       this.#claimants.push({ owner, ...request, resolve, reject })
       if (this.#isDue) return
       this.#isDue = true
@@ -153,9 +179,10 @@ export class Recovery {
         reject(error)
       }
     }
+    await index.noteNewActors(heads.filter((head) => head === null).length)
   }
 
-  #claim({ owner, wanted, isFollowing }: ClaimRequest): RecoveryCursor {
+  #claim({ owner, wanted, isFollowing }: Pick<ClaimRequest, 'owner' | 'wanted' | 'isFollowing'>): RecoveryCursor {
     const { owners, damage } = this.#deps
     const head = owner.head(Infinity)
     const last = Math.max(owner.epoch, head.epoch)

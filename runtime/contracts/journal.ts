@@ -132,6 +132,12 @@ export interface Journal {
   ): Promise<Claim>
 
   /**
+   * Claims an actor if it is certain without a lookup that it has neither records nor a claim. Omitted by a journal to
+   * which other nodes append. @internal
+   */
+  claimUnused?(id: string): Claim | undefined
+
+  /**
    * Makes an actor's records a replica of another node's, fencing any local owner.
    * @param epoch the remote owner's; at least as high as any before
    * @returns the last local sequence number, or 0

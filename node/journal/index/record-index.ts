@@ -3,6 +3,7 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { changeActor, wantsLastPage, wantsPageKeys, wantsWholeKeys } from './actor-changes.ts'
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts'
 import { decodeHead } from './head.ts'
+import { HeadFilter } from './head-filter.ts'
 import {
   checkpointKey,
   headId,
@@ -39,6 +40,7 @@ export class RecordIndex {
   /** Set from the start of a rebuild until it succeeds, because a part of an index looks like a whole one. */
   #isPartial = false
   readonly #turn: () => Promise<void>
+  #headFilter = new HeadFilter()
   /** By actor. A damaged head is left out, so that nothing here outlasts its repair. */
   readonly #prefetched = new Map<string, { readonly head: Head | null; newest?: NewestValues | undefined }>()
 
@@ -66,6 +68,7 @@ export class RecordIndex {
   async refill(fill: (empty: RecordIndex) => Promise<void>): Promise<void> {
     this.dropPrefetched()
     this.#isPartial = true
+    this.#headFilter = new HeadFilter()
     await this.#files.reset?.()
     await fill(new RecordIndex(this.#files, this.#turn))
     this.#isPartial = false
@@ -108,6 +111,16 @@ export class RecordIndex {
         )
       return await Promise.all(ids.map(one))
     }
+  }
+
+  /** True only if `heads` would find none. It needs no lock. */
+  lacksHead(id: string): boolean {
+    return this.#headFilter.lacks(id)
+  }
+
+  /** Lets `lacksHead` learn more, after that many claims have found no head. The caller holds the lock. Never rejects. */
+  async noteNewActors(count: number): Promise<void> {
+    if (count > 0 && !this.#isPartial) await this.#headFilter.noteMisses(count, this.#files)
   }
 
   /** Like `heads`, for one actor. */
@@ -162,6 +175,7 @@ export class RecordIndex {
     for (const [place, update] of updates.entries()) {
       if (place % updatesInTurnMax === updatesInTurnMax - 1) await this.#turn()
       const { id } = update
+      this.#headFilter.add(id)
       const parts = {
         lastPage: pages.get(id),
         pageKeys: wantsPageKeys(update) ? await this.#keys(pageRange(id)) : undefined,
