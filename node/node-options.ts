@@ -13,6 +13,7 @@ import type { QuarantinePolicy } from './hosting/thread-placement/quarantine-pol
 import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
 import type { Place } from './hosting/thread-placement/place.ts'
 import type { StoreOptions } from './store-options.ts'
+import type { VisitPolicy } from './hosting/entities/visits/visit-policy.ts'
 
 /** How to start a node. */
 export interface NodeOptions {
@@ -132,4 +133,6 @@ export interface NodeContracts {
   readonly threads?: Threads
   /** For tests: called at each step of each move in the main thread. */
   readonly failpoint?: (thread: number, step: MoveStep, rootPath: string) => void
+  /** Lets a simulation visit entities from its first ask. */
+  readonly visitPolicy?: VisitPolicy | undefined
 }

@@ -510,6 +510,7 @@ export class Node implements AsyncDisposable {
       threadStallMs: this.#options.threadStallMs,
       threadHeapMiBMax: this.#options.threadHeapMiBMax,
       failpoint: this.#contracts.failpoint,
+      visitPolicy: this.#contracts.visitPolicy,
       entities: this.entityManager,
       log: this.nodeLog,
       isLeased: !isAlone,

@@ -18,6 +18,7 @@ import { WorkerDirectory } from './hosting/directory/worker-directory.ts'
 import { WorkerServices } from './features/handler-api/worker-services.ts'
 import { hostCodec } from './journal/host-codec.ts'
 import { SharedText } from './hosting/threads/shared-text.ts'
+import { VisitRunner } from './hosting/entities/visits/visit-runner.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
 import type { Random } from '../runtime/contracts/random.ts'
@@ -26,7 +27,7 @@ import type { ThreadContext } from './commands/framework/context.ts'
 import type { CommandServer } from './commands/command-server.ts'
 import type { CommandRequest } from './hosting/thread-rpc/command-protocol.ts'
 import type { Endpoint } from './hosting/threads/endpoint.ts'
-import type { ThreadCalls } from './hosting/thread-rpc/thread-protocol.ts'
+import type { ThreadCalls, ThreadNotifications } from './hosting/thread-rpc/thread-protocol.ts'
 import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
 
 /** Platform dependencies, replaced by tests and the simulator. */
@@ -76,7 +77,10 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     verb: (order) => runCommand(order),
     otherCall: (_link, method, input) =>
       method === 'locate' ? directory.locate(input as string) : undefined,
-    otherNote: (_link, method, input) => services.handleNotification(method, input),
+    otherNote: (link, method, input) =>
+      method === 'visit'
+        ? visits?.run(link, input as ThreadNotifications['visit'])
+        : services.handleNotification(method, input),
   }))
   const rootHost: RootHost = new RootHost({
     thread: request.id,
@@ -85,6 +89,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     rpc,
     directory,
   })
+  const visits = durability && new VisitRunner({ rootHost, directory, durability })
   const services = new WorkerServices(rootHost.endpoint, definitions)
   runtime.host.services = services
   runtime.host.remoteSpawner = {
@@ -112,7 +117,7 @@ function proxyDurability(
   thread: number,
   clock: Clock,
   rootHost: () => RootHost,
-): Durability & { readonly journal: JournalClient } {
+): Durability & { readonly journal: JournalClient; readonly indexer: IndexUpdates } {
   const journal = new JournalClient({
     thread,
     clock,

@@ -120,8 +120,11 @@ export class RootHost {
     await started
   }
 
-  /** Activates an entity without waiting; its supervisor handles start failures. */
-  activate(order: RootSpawnRequest, given?: ActorDefinition): void {
+  /**
+   * Activates an entity without waiting; its supervisor handles start failures.
+   * @param isVisit the main thread counts the entity as placed, and the caller decides whether it leaves early
+   */
+  activate(order: RootSpawnRequest, given?: ActorDefinition, isVisit: boolean = false): void {
     const { path, epoch, args, idleMs } = order
     const definition = this.#definitionOf(order, given)
     const { runtime, thread } = this.endpoint
@@ -132,8 +135,8 @@ export class RootHost {
       this.#directory.gone(home, lastExit(cell))
       return
     }
-    this.adopt(cell, home, idleMs, order.leavesEarly)
-    this.#directory.placed(path)
+    this.adopt(cell, home, idleMs, !isVisit && order.leavesEarly)
+    if (!isVisit) this.#directory.placed(path)
   }
 
   #definitionOf(order: RootSpawnRequest, given: ActorDefinition | undefined): ActorDefinition {
@@ -201,7 +204,7 @@ export class RootHost {
     if (idleMs !== undefined) this.activations.admit(root, idleMs, leavesEarly)
     whenEnded(root, (exit) => {
       if (router.local.epochOf(home.top) === home.epoch) router.local.delete(home.top)
-      this.#directory.gone(home, exit)
+      if (root.extrasIfAny?.visit?.isLeaving !== true) this.#directory.gone(home, exit)
     })
     router.host(home)
   }

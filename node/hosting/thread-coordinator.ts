@@ -19,9 +19,13 @@ import { RootHost } from './root-host.ts'
 import { Respawner } from './thread-recovery/respawner.ts'
 import { ThreadRpcHandler } from './thread-rpc/thread-handler.ts'
 import { RootSpawner } from './directory/root-spawner.ts'
+import { finishStarts } from './directory/entity-start.ts'
 import { createActivator } from './directory/entity-activation.ts'
 import { WorkTrials } from './thread-recovery/work-trials.ts'
 import { stopInOrder } from './threads/stop-order.ts'
+import { isVisitOverdue } from './entities/visits/visit-finisher.ts'
+import { visitPolicy } from './entities/visits/visit-policy.ts'
+import { VisitSender } from './entities/visits/visit-sender.ts'
 import type { StoredAttempt } from '../../runtime/contracts/stuck.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
@@ -76,12 +80,15 @@ export class ThreadCoordinator {
     this.directory.homes.emptied = (thread) => this.#emptied(thread)
     this.directory.activator = this.#createActivator(deps.entities)
     const { directory, ids } = this
+    const { register } = deps.entities
+    const isDurable = (type: string): boolean => register.get(type)?.definition.isDurable === true
     const inquiries = new MainThreadHandler({
       directory,
       ids,
       host: runtime.host,
+      endpoint: () => this.rootHost.endpoint,
       journal: this.#journal,
-      isDurable: (type) => deps.entities.register.get(type)?.definition.isDurable === true,
+      isDurable,
       hashedThreads: (path) => this.#hashedThreads(path),
     })
     this.#handler = new ThreadRpcHandler(() => ({
@@ -114,6 +121,13 @@ export class ThreadCoordinator {
       load: (thread, url) => this.call(thread, 'load', url),
     })
     this.#spawner = new RootSpawner({ ...shared, loading: this.#loader })
+    rootHost.endpoint.router.visitor = new VisitSender({
+      ...shared,
+      endpoint: rootHost.endpoint,
+      register,
+      isDurable,
+      policy: deps.visitPolicy ?? visitPolicy,
+    })
     const returns = new Respawner(shared)
     this.#respawner = returns
     this.threadMoves = new ThreadMoves({
@@ -345,7 +359,9 @@ export class ThreadCoordinator {
   handOffEntity(path: string): void {
     const entry = this.directory.homes.get(path)
     const thread = entry?.thread
-    if (entry?.abandonRecovery !== undefined) this.directory.homes.release(entry)
+    const nowMs = this.#deps.runtime.host.clock.now()
+    if (entry !== undefined && (entry.abandonRecovery !== undefined || isVisitOverdue(entry, nowMs)))
+      this.directory.homes.release(entry)
     else if (thread === 0) this.rootHost.handleNotification('hand-off', path)
     else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'hand-off', path)
   }
@@ -386,6 +402,7 @@ export class ThreadCoordinator {
     this.#isStopping = true
     const members = this.workerPool.members
     if (members.length > 0) {
+      await finishStarts(this.#deps.runtime.host, this.directory.homes)
       await this.callAll('begin-stop', null)
       await stopInOrder([...this.directory.homes.entries()], this.call.bind(this))
     }

@@ -33,7 +33,7 @@ import type { Activator } from '../contracts/activator.ts'
 import type { Clock } from '../contracts/clock.ts'
 import type { DeadLetters, DeadReason } from '../messaging/dead-letters.ts'
 import type { ActorDefinition, Behaviour } from '../definitions/definition.ts'
-import type { AtomicContext, Durability, DurableContext, ReliableInbox } from '../durable/durable-context.ts'
+import type { AtomicContext, Durability, DurableContext, ReliableInbox, VisitHold } from '../durable/durable-context.ts'
 import type { Remoting } from '../contracts/remoting.ts'
 import type { Envelope, Addressable } from '../protocol/envelope.ts'
 import type { EventLog } from './diagnostics/event-log.ts'
@@ -111,6 +111,7 @@ export class CellExtras {
   whenEnded: ((exit: Exit) => void)[] | undefined = undefined
   /** Set for a running durable actor. */
   durable: DurableContext | undefined = undefined
+  visit: VisitHold | undefined = undefined
   work: Work | undefined = undefined
   /** The open resources, by name. */
   resources: Record<string, unknown> | undefined = undefined

@@ -19,6 +19,12 @@ export interface Durability {
   readonly indexer?: Indexer | undefined
 }
 
+/** Takes the journal's place for an entity that may end right after its first message. */
+export interface VisitHold extends Pick<Journal, 'append' | 'release'> {
+  /** The entity is ending, and the visit will report that once its record is durable. */
+  readonly isLeaving: boolean
+}
+
 /** The last change of an entity whose earlier states are still in its records. */
 export interface ReplacingChange {
   readonly cause?: Commit['cause'] | undefined
@@ -122,6 +128,8 @@ export interface AtomicContext {
   /** False while the running handler has applied events, before which no copy of the state was made. */
   readonly mayRead: boolean
   readonly revival: { noteTimer(key: string): void; checkMark(): void }
+  /** Set while its records have states that it has replaced. */
+  readonly replacedBy: ReplacingChange | undefined
   /** Its definition has `creates`, and it has not been created. */
   readonly isMissing: boolean
   /** Call before a handler if there is `creates`. @returns whether the message creates the entity @throws {Fault} `entity-unknown` `entity-exists` */
@@ -176,6 +184,8 @@ export interface DurableContext {
   readonly stuck: StuckItems
   /** No reliable messages or timer firings are pending, apart from stuck ones. */
   readonly isQuiet: boolean
+  /** An event or a state is known to be stored, once the records in flight are. */
+  readonly willHaveData: boolean
   /** Every change so far is durable. */
   readonly isFullyWritten: boolean
   /** The running handler needs a final commit, regardless of earlier ones. */

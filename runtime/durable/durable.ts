@@ -70,6 +70,10 @@ export class Durable implements DurableContext, LogOwner {
     return this.#log.fatalFault
   }
 
+  get willHaveData(): boolean {
+    return this.#log.willHaveData === true
+  }
+
   get isFullyWritten(): boolean {
     const { fatalFault, seq, appendedSeq } = this.#log
     return fatalFault === undefined && seq === appendedSeq && this.atomic?.open === undefined

@@ -2,6 +2,7 @@
 import { Participant, participantOf } from './transaction/participant.ts'
 import { transactionAborted } from '../protocol/transaction-messages.ts'
 import { invariant } from '../base/invariant.ts'
+import { committing } from '../cell/cell-flags.ts'
 import { noteGate } from '../messaging/gate-of.ts'
 import { Durable } from './durable.ts'
 import { DeliveryState } from './delivery-state.ts'
@@ -26,9 +27,14 @@ export async function recoverActor(cell: Cell): Promise<void> {
   const { host, incarnation } = cell
   const { spec } = cell.definition
   const durability = durabilityOf(cell)
-  const isErased = host.tenancy !== undefined && (await findErasure(cell, host.tenancy))
-  if (cell.incarnation !== incarnation) return
   const { durable, state, isConverted, hasLostBase } = await recovered(cell, durability)
+  // This comes second, because a claim that arrives with the order to start must be taken at once.
+  const isErased =
+    host.tenancy !== undefined &&
+    (await findErasure(cell, host.tenancy).catch((error: unknown) => {
+      durability.journal.release(cell.path, durable.epoch)
+      throw error
+    }))
   if (cell.incarnation !== incarnation) {
     durability.journal.release(cell.path, durable.epoch)
     return
@@ -57,6 +63,7 @@ export async function recoverActor(cell: Cell): Promise<void> {
   if (isErased) return await durable.settle(false)
   if (cell.definition.resources.length > 0) await openResources(cell)
   if (cell.incarnation !== incarnation) return
+  if ((spec.recovered ?? spec.started) === undefined && (cell.flags & committing) === 0) return
   // The message that creates the entity runs these hooks.
   if (durable.atomic?.isMissing === true) return await durable.settle(false)
   for (const name of ['recovered', 'started'] as const) {

@@ -49,6 +49,10 @@ export class OutputGate implements Gate {
     return this.#appliedSeq > this.#durableSeq || this.#held.length > 0 || this.#paused !== undefined
   }
 
+  get heldCount(): number {
+    return this.#held.length + (this.#paused?.length ?? 0)
+  }
+
   get isFull(): boolean {
     return this.#held.length + this.#appliedSeq - this.#durableSeq >= heldOutputsMax
   }

@@ -14,6 +14,7 @@ import { installDeterminismGuard } from './determinism-guard.ts'
 import { RunRecorder } from './run-recorder.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { runLineText } from '../testing/history/run-log.ts'
+import { alwaysVisit, neverVisit } from '../../node/hosting/entities/visits/visit-policy.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import { MarginChecker } from './margin-checker.ts'
@@ -328,6 +329,8 @@ class Simulation implements Arena {
       ...own,
       load,
       threads,
+      // A run has too few entities for a node to begin visits by itself.
+      visitPolicy: seededRandom(`visits ${this.plan.seed}`).integer(4) === 0 ? neverVisit : alwaysVisit,
       failpoint: (step) => this.#nemesis.reached(name, step),
     }
   }

@@ -27,6 +27,7 @@ import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
+import type { VisitPolicy } from '../../node/hosting/entities/visits/visit-policy.ts'
 
 /** Node startup timeout, in virtual time. */
 const startMsMax = 120_000
@@ -106,6 +107,8 @@ export interface ClusterNodeOptions {
   readonly foundingLevel?: number
   /** Refuses a durable type that no app lists, as a service does. @internal */
   readonly requiresListing?: boolean
+  /** @internal */
+  readonly visitPolicy?: VisitPolicy | undefined
   /** Called at each step of a node move that this node executes. */
   readonly failpoint?: ClusterDeps['failpoint']
 }
@@ -351,8 +354,8 @@ export class TestCluster implements AsyncDisposable {
     const store = this.#options.store?.({ name, peer: storage.peer, clock, random })
     const kept = store?.journal ?? (await storage.begin(clock))
     const journal = this.#options.recorded?.(name, kept) ?? kept
-    const { hasJournal = true } = options
-    const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
+    const { hasJournal = true, visitPolicy } = options
+    const contracts = { clock, random, shuffle, threads, visitPolicy, ...(hasJournal ? { journal } : {}) }
     preload()
     const node = new Node(settings, contracts)
     node.definitions.acceptsCopies = true

@@ -36,6 +36,8 @@ export interface TestNodeOptions extends Omit<NodeOptions, 'journal'> {
   readonly opened?: (rootHost: RootHost) => void
   /** Default: a new memory journal. Reusing another node's journal simulates a restart after a crash. */
   readonly journal?: Journal
+  /** @internal */
+  readonly visitPolicy?: NodeContracts['visitPolicy']
 }
 
 /** A drop-in Node for tests. Time moves only through `advance` or a waiting expectation; messages take no time. */
@@ -49,7 +51,7 @@ export class TestNode extends Node {
 
   /** @param options see `startTestNode`, which also loads the files */
   constructor(options: TestNodeOptions = {}) {
-    const { seed = 1, strict = true, delayMs, failpoint, opened, journal, ...others } = options
+    const { seed = 1, strict = true, delayMs, failpoint, opened, journal, visitPolicy, ...others } = options
     preload()
     const clock = new ManualClock({ stepsMax })
     if (journal instanceof MemoryJournal) journal.reboot(clock)
@@ -76,7 +78,7 @@ export class TestNode extends Node {
     const chance = { random: random.fork('chance'), shuffle: random.fork('order') }
     super(
       { ...others, strict },
-      { clock, ...chance, threads, journal: journal ?? new MemoryJournal(clock), ...failing },
+      { clock, ...chance, threads, journal: journal ?? new MemoryJournal(clock), ...failing, visitPolicy },
     )
     this.clock = clock
     this.threads = threads

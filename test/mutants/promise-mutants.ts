@@ -1,7 +1,38 @@
 // Each removes one of the rules by which a state is stored as it was left, and an effect happens once.
 import type { Mutant } from './mutant.ts'
 
+const visitTests = ['test/properties/visits/durability.test.ts', 'test/properties/visits/same-results.test.ts']
+
 export const promiseMutants: readonly Mutant[] = [
+  {
+    name: 'visits: the reply leaves before the record is durable',
+    file: 'node/hosting/entities/visits/visit-finisher.ts',
+    find: 'entry.beginLeaving(nowMs)',
+    plant:
+      'entry.beginLeaving(nowMs); const early = visits[place]?.[1]; if (early) deps.endpoint.replyRouter.take(early[0], thread)?.settle(early[1])',
+    tests: visitTests,
+  },
+  {
+    name: 'visits: the claim is not released',
+    file: 'node/hosting/entities/visits/visit-finisher.ts',
+    find: 'journal.release(record)',
+    plant: '',
+    tests: visitTests,
+  },
+  {
+    name: 'visits: what a handler has left behind sends before the record is durable',
+    file: 'node/hosting/entities/visits/visit.ts',
+    find: 'this.#gate?.pause()',
+    plant: '',
+    tests: visitTests,
+  },
+  {
+    name: 'visits: a stored key is taken for a new one',
+    file: 'node/journal/index/record-index.ts',
+    find: 'this.#headFilter.add(id)',
+    plant: '',
+    tests: ['test/node/journal/index/head-filter.test.ts'],
+  },
   {
     name: 'states: a state is not checked before it is compared',
     file: 'runtime/durable/atomic/saved-state.ts',

@@ -4,6 +4,7 @@ import { configureGlobal } from 'fast-check'
 import { expect, vi } from 'vitest'
 
 if (process.env['TEST_PATCHES'] === '1') await import('./force-patches.ts')
+if (process.env['TEST_VISITS'] === '1') await import('./force-visits.ts')
 configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })
 // The previous file in this worker may have left fake timers installed.
 vi.useRealTimers()

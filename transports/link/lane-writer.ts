@@ -12,7 +12,7 @@ import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { Numbered } from './dictionary.ts'
 import type { HeaderExtension, RecordHeader } from './record.ts'
 
-/** Records per frame when it contains requests or replies. */
+/** Requests and replies per frame. */
 export const urgentRecordsMax = 16
 /** Records per frame. 8 to 1,024 measured the same throughput, and smaller batches have lower latency. */
 export const frameRecordsMax = 64
@@ -75,6 +75,7 @@ export class LaneWriter {
   #payloads: unknown[] = []
   #count = 0
   #bytes = 0
+  #urgentCount = 0
   #isFlushDue = false
   /** An encoded frame that the wire rejected. It must be sent next. */
   #blocked: { readonly frame: Frame; readonly batch: Batch } | undefined = undefined
@@ -142,9 +143,9 @@ export class LaneWriter {
     if (this.#bytes >= frameBytesMax) this.flush()
   }
 
-  /** Flushes at a smaller batch size because a caller is waiting, so that both sides work in parallel. */
+  /** Call after a record for which a caller waits. These make smaller frames, so that both sides work in parallel. */
   flushEarly(): void {
-    if (this.#count >= urgentRecordsMax) this.flush()
+    if (this.#count > 0 && ++this.#urgentCount >= urgentRecordsMax) this.flush()
   }
 
   /** Adds a header extension for the next record. Dictionary records may come between the two. */
@@ -156,8 +157,7 @@ export class LaneWriter {
   flush(): void {
     if (this.#count === 0) return
     const batch = this.#currentBatch()
-    this.#count = 0
-    this.#bytes = 0
+    this.#count = this.#bytes = this.#urgentCount = 0
     if (this.#blocked === undefined && this.#batches.length === 0) {
       this.#payloads = []
       this.#write(batch)

@@ -272,6 +272,11 @@ export class Link {
     this.#signal(record.control, {}, [method, input])
   }
 
+  /** Like `control`, for an input with an app's data, which may change before the frame is encoded. */
+  controlWithCopy(method: string, input: unknown): void {
+    this.#signal(record.control, {}, [method, input], true)
+  }
+
   /** Removes the unsent messages and stops after the peer is lost, in the order in which they were sent. */
   takeUnsent(): UnsentRecord[] {
     const large = new Map<number | undefined, UnsentRecord>()
@@ -298,7 +303,12 @@ export class Link {
     return this.#lastLargeId
   }
 
-  #signal(kind: number, route: { to?: Addressable; id?: number; flags?: number }, payload: unknown): void {
+  #signal(
+    kind: number,
+    route: { to?: Addressable; id?: number; flags?: number },
+    payload: unknown,
+    mayChange: boolean = kind === record.reply,
+  ): void {
     if (!this.#acceptsSignal()) return
     const admitted = this.#encoder.admit(
       payload,
@@ -306,10 +316,10 @@ export class Link {
     )
     if (kind === record.reply && this.#refusesReply(route.id ?? 0, this.#encoder.admittedBytes)) return
     // A reply may be a part of an actor's state, which its next message changes before the frame is encoded.
-    const isShared = kind === record.reply && admitted === payload
+    const isShared = mayChange && admitted === payload
     this.#signals.add(kind, route, isShared ? copyPlain(admitted) : admitted)
     this.#signals.addBytes(this.#encoder.admittedBytes)
-    this.#signals.flushEarly()
+    if (kind !== record.control) this.#signals.flushEarly()
   }
 
   /** Sends a fault instead of a large reply to a peer that reads too slowly, and returns whether it has. */

@@ -7,6 +7,7 @@ import { isNode } from '../link/id-translation.ts'
 import { offerLate } from '../rpc/remote-offer.ts'
 import { deadLetterFault, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { expandChain, ProxiedAsk, ProxiedOffer } from '../rpc/request-proxy.ts'
+import { carriedBytesMax } from './visitor.ts'
 import * as record from '../link/record.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
 import type { Envelope } from '../../runtime/protocol/envelope.ts'
@@ -14,6 +15,7 @@ import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Body, Link, RequestFields } from '../link/link.ts'
 import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
 import type { RoutedMessage } from './routed-message.ts'
+import type { CarriedAsk } from './visitor.ts'
 
 export const noRequest: RequestFields = { id: 0, timeoutMs: 0, chain: noChain }
 
@@ -56,6 +58,27 @@ export class Dispatcher {
     // A spread would cost more than the rest of this method.
     const { id, timeoutMs, chain = noChain } = request
     link.message(kind, routed.envelope, body, { id, timeoutMs, chain, flags })
+  }
+
+  /** Registers an ask that travels inside a notification. Returns undefined, having done nothing, if it needs a route. */
+  carry(link: Link, routed: RoutedMessage): CarriedAsk | undefined {
+    if (routed.type !== 'message' || kindOf(routed) !== record.ask) return undefined
+    const { name, payload, from, origin, isFromPeer } = routed.envelope
+    if (origin?.wanted !== true || this.#deps.replies.isFull || link.isFull) return undefined
+    const request = this.fitsCall(payload) ? this.#register(link, routed) : undefined
+    if (request === undefined) return undefined
+    const { id, timeoutMs, chain = noChain } = request
+    return [name, payload, from?.path ?? null, isFromPeer, id, timeoutMs, chain]
+  }
+
+  /** Whether a value can be a small part of a call's input. It may lie four levels deep there, which count for its depth. */
+  fitsCall(value: unknown): boolean {
+    try {
+      this.#encoder.admit([[[[value]]]], 'make a visit')
+      return this.#encoder.admittedBytes + this.#encoder.attachedBytes <= carriedBytesMax
+    } catch {
+      return false
+    }
   }
 
   /** Returns a message on the link that it came from. */

@@ -21,6 +21,7 @@ import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
 import type { Resolver } from './resolver.ts'
 import type { Route } from './route.ts'
 import type { RoutedMessage } from './routed-message.ts'
+import type { CarriedAsk, Visitor } from './visitor.ts'
 
 /** Messages awaiting a route per runtime, about one mailbox's capacity. Further messages become dead letters. */
 export const heldMax = 100_000
@@ -48,6 +49,8 @@ export class RemoteRouter {
   readonly local: LocalRoots
   readonly dispatch: Dispatcher
   readonly observers: Set<SendObserver> = new Set()
+  /** Set on the main thread. */
+  visitor: Visitor | undefined = undefined
   readonly #deps: RemoteRouterDeps
   /** Only a main thread relays, between its workers and other nodes. */
   #isRelay: boolean
@@ -286,8 +289,24 @@ export class RemoteRouter {
       }
     }
     const waitMs = first?.type === 'offer' ? Math.max(0, first.offer.dueMs - host.clock.now()) : 0
+    if (lookup.length === 1 && first?.type === 'message' && mayBeCarried(first))
+      this.visitor?.begin(first.envelope, (link) => this.#takeAsk(route, lookup, link))
+    if (route.lookup !== lookup) return
     if (first === undefined || resolver.awaken === undefined) resolver.resolve(route.path, answer)
     else resolver.awaken(route.path, waitMs, answer)
+  }
+
+  /** The receiver accepts the ask before a later lookup is answered, and never returns it. So it needs no fence. */
+  #takeAsk(route: Route, lookup: readonly RoutedMessage[], link: Link): CarriedAsk | undefined {
+    const [routed] = route.queue
+    if (route.lookup !== lookup || route.queue.length > 1 || routed === undefined || routed !== lookup[0])
+      return undefined
+    if (!mayRelay(routed.upstream, link) || routed.upstream?.isClosed === true) return undefined
+    const ask = this.dispatch.carry(link, routed)
+    if (ask === undefined) return undefined
+    this.routes.take(route)
+    this.#close(route)
+    return ask
   }
 
   #found(route: Route, home: Home): void {
@@ -356,6 +375,11 @@ export class RemoteRouter {
 /** A message from another runtime may only be passed into or out of this node. */
 function mayRelay(upstream: Link | undefined, next: Link): boolean {
   return upstream === undefined || crossesNodeBoundary(upstream.thread, next.thread)
+}
+
+/** A local actor that moves waits for its messages on their routes. */
+function mayBeCarried(routed: RoutedMessage): boolean {
+  return routed.envelope?.origin?.isAsk === true && localSenderOf(routed) === undefined
 }
 
 function isSameHome(one: Home | undefined, other: Home | undefined): boolean {

@@ -4,6 +4,7 @@ import { timeoutMsDefault } from '../../runtime/protocol/ask-timeout.ts'
 import { ProxiedAsk } from './request-proxy.ts'
 import { RemoteOrigin } from './remote-origin.ts'
 import { unsentReply } from '../../runtime/protocol/late-fault.ts'
+import type { Operation } from '../../runtime/cell/diagnostics/operations.ts'
 import type { Fault } from '../../runtime/faults/fault.ts'
 import type { Addressable, Envelope } from '../../runtime/protocol/envelope.ts'
 import type { Host } from '../../runtime/cell/cell.ts'
@@ -48,9 +49,13 @@ export class ReplyRouter implements ReplySender {
     to: Addressable,
     message: Pick<Envelope, 'name' | 'payload' | 'from'>,
   ): RemoteOrigin {
+    return new RemoteOrigin(ask, this, this.beginAsk(to, message))
+  }
+
+  /** Begins to count an ask that has arrived on a link. */
+  beginAsk(to: Addressable, message: Pick<Envelope, 'name' | 'payload' | 'from'>): Operation | undefined {
     const { operations } = this.#host
-    const operation = operations.beginAsk(to, message, operations.clock?.now() ?? 0)
-    return new RemoteOrigin(ask, this, operation?.sentBy(message.from))
+    return operations.beginAsk(to, message, operations.clock?.now() ?? 0)?.sentBy(message.from)
   }
 
   /** A local ask, or undefined if it is no longer pending. */

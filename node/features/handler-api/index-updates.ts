@@ -11,13 +11,26 @@ export class IndexUpdates implements Indexer {
   readonly #clock: Clock
   readonly #send: (request: NodeRequest) => Promise<unknown>
   readonly #updates: Updates[number][] = []
+  #intercepted: IndexUpdate[] | undefined = undefined
 
   constructor(clock: Clock, send: (request: NodeRequest) => Promise<unknown>) {
     this.#clock = clock
     this.#send = send
   }
 
+  /** Returns the update that `apply` makes for one record, instead of sending it. */
+  intercept(apply: () => void): IndexUpdate | undefined {
+    const updates: IndexUpdate[] = (this.#intercepted = [])
+    try {
+      apply()
+    } finally {
+      this.#intercepted = undefined
+    }
+    return updates.at(-1)
+  }
+
   update(update: IndexUpdate, version: number): void {
+    if (this.#intercepted !== undefined) return void this.#intercepted.push(update)
     const count = this.#updates.push([update, version])
     // An update that arrived after its reply would make the caller's next query replay the entity.
     if (count === 1) this.#clock.soon(() => void this.#flush())

@@ -3,7 +3,6 @@ import { Fault } from '../../../runtime/faults/fault.ts'
 import { ThreadedActivator } from '../entities/threaded-activator.ts'
 import { keyOf } from '../entities/entity-types.ts'
 import { ThreadAffinity } from '../entities/thread-affinity.ts'
-import { spawnRequestOf } from './spawn-request.ts'
 import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
 import type { Home } from '../../../transports/link/record.ts'
@@ -58,11 +57,15 @@ export function createActivator(deps: EntityActivationDeps): ThreadedActivator<H
     keeps: (path) => deps.keeps(path),
     hasHome: (path) => homes.get(path) !== undefined,
     start: (path, kind) => start(deps, path, { kind, pin: pins.take(path, host.clock.now()) }),
-    reserve: (path, kind, thread) => {
+    reserve: (path, kind, wanted) => {
+      if (deps.isStopping()) return false
       const nowMs = host.clock.now()
-      if (deps.isStopping() || (pins.get(path, nowMs) ?? deps.fixedThread(path, kind)) !== thread)
-        return false
-      pins.take(path, nowMs)
+      const pin = pins.get(path, nowMs)
+      // A pin may name the main thread or a lost one, whereas a worker that asks is running.
+      const thread = wanted !== undefined && pin !== undefined ? pin : deps.fixedThread(path, kind)
+      if (thread === undefined || thread !== (wanted ?? pin ?? thread)) return false
+      // A visit leaves no pin, so an earlier one must last.
+      if (wanted !== undefined) pins.take(path, nowMs)
       // No spawn call would report the loss of the thread.
       homes.claim(orderOf(deps, path, kind), thread).hasStarted = true
       return true
@@ -79,9 +82,9 @@ export function createActivator(deps: EntityActivationDeps): ThreadedActivator<H
       return evicted
     },
   })
-  homes.released = ({ top: rootPath, thread }, exit) => {
-    // A lost thread's unsent messages are gone, so no affinity is needed.
-    if (exit !== undefined && exit.cause !== 'node-lost') pins.note(rootPath, thread, host.clock.now())
+  homes.released = ({ top: rootPath, thread, leavingSinceMs }, exit) => {
+    // A lost thread's unsent messages are gone, and a visit has sent none, so no affinity is needed.
+    if (exit !== undefined && exit.cause !== 'node-lost' && leavingSinceMs === undefined) pins.note(rootPath, thread, host.clock.now())
     activator.released(rootPath, exit)
   }
   return activator
@@ -133,16 +136,10 @@ function orderOf(
   path: string,
   { definition, rules }: EntityType,
 ): RootSpawnRequest {
-  return spawnRequestOf({
-    path,
-    number: undefined,
-    definition,
-    args: [keyOf(path)],
-    options: {},
-    epoch: deps.epochFor(path),
-    idleMs: rules.idleMs,
-    leavesEarly: rules.leavesEarly,
-  })
+  const { name, version } = definition
+  const { idleMs, leavesEarly } = rules
+  const epoch = deps.epochFor(path)
+  return { path, definition: name, version, args: [keyOf(path)], options: {}, epoch, idleMs, leavesEarly }
 }
 
 function stopping(path: string): Fault {

@@ -11,9 +11,9 @@ import type { RootSpawnRequest } from './spawn-request.ts'
 
 /**
  * `starting` until the root is in its thread · `settled` · `moving` from one thread to another · `returning` its thread was lost, and it is
- * being started again.
+ * being started again · `leaving` its cell has ended with a visit, whose record is not durable yet.
  */
-export type HomeState = 'starting' | 'settled' | 'moving' | 'returning'
+export type HomeState = 'starting' | 'settled' | 'moving' | 'returning' | 'leaving'
 
 /** A start that is retried on failure. */
 export interface RespawnAttempt {
@@ -34,6 +34,8 @@ export class HomeEntry {
   hasStarted = false
   /** Set while an entity's records are read for its worker, which has not heard of this home yet. */
   abandonRecovery: (() => void) | undefined = undefined
+  /** Set once its cell has ended with a visit. Such an entity has sent no messages. */
+  leavingSinceMs: number | undefined = undefined
   /** Failed over from a lost node: the start is retried and the name stays reserved. */
   isInherited = false
   /** Set while it respawns after a thread or node loss. */
@@ -84,6 +86,12 @@ export class HomeEntry {
     else this.#whenGone.push(run)
   }
 
+  /** A move that has been ordered keeps its state, and fails because the cell has ended. */
+  beginLeaving(nowMs: number): void {
+    this.leavingSinceMs = nowMs
+    if (this.state === 'settled') this.state = 'leaving'
+  }
+
   gone(): void {
     const waiting = this.#whenGone ?? []
     this.#whenGone = undefined
@@ -92,6 +100,8 @@ export class HomeEntry {
   }
 
   settle(): void {
+    // A move that has failed because the cell had ended.
+    if (this.leavingSinceMs !== undefined && this.#whenGone !== undefined) return void (this.state = 'leaving')
     this.state = 'settled'
     this.wasAwaited = this.isCaptured && this.#waiting.length > 0
     this.isCaptured = false
@@ -195,6 +205,10 @@ export class HomeTable {
     const above = prefixesOf(path).flatMap((prefix) => this.#entries.get(prefix) ?? [])
     const below = [...(this.#below.get(path) ?? [])].flatMap((rootPath) => this.#entries.get(rootPath) ?? [])
     return [...above, ...below]
+  }
+
+  hasColocated(path: string): boolean {
+    return this.#below.has(path) || prefixesOf(path).some((prefix) => this.#entries.has(prefix))
   }
 
   on(thread: number): HomeEntry[] {

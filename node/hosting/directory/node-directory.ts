@@ -109,8 +109,8 @@ export class NodeDirectory implements DirectoryClient {
       })
   }
 
-  /** Gives an inactive entity a home on the calling worker, if it belongs there and need not wait. */
-  reserve(path: string, thread: number): HomeEntry | undefined {
+  /** Gives an inactive entity a home on its worker, if it need not wait. @param thread the only worker that will do */
+  reserve(path: string, thread?: number): HomeEntry | undefined {
     if (!this.isInactive(path) || this.#rootHost().handoffMail.has(path)) return undefined
     return this.activator?.reserve(path, thread) === true ? this.homes.get(path) : undefined
   }

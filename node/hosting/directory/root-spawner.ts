@@ -144,7 +144,7 @@ export class RootSpawner {
   hashedThreads({ definition, rules }: EntityType): number[] {
     const { workerPool, loading } = this.#deps
     if (rules.place !== 'auto' || !loading.isHosted(definition.name, definition)) return []
-    return workerPool.serving.flatMap(({ id, kind }) => (kind === 'shared' ? id : []))
+    return workerPool.serving.filter(({ kind }) => kind === 'shared').map(({ id }) => id)
   }
 
   /** Undefined if that thread is not running, or the entity has to share the thread of another root. */
@@ -152,7 +152,7 @@ export class RootSpawner {
     const { workerPool, directory } = this.#deps
     const thread = hashedThread(path, this.hashedThreads(kind))
     if (thread === undefined || workerPool.member(thread)?.status !== 'up') return undefined
-    return directory.homes.colocatedWith(path).length === 0 ? thread : undefined
+    return directory.homes.hasColocated(path) ? undefined : thread
   }
 
   #factsOf({ slot, status, loadShare, id }: PoolWorker): ThreadFacts {

@@ -41,15 +41,12 @@ export function spawnRequestOf(root: {
   readonly args: readonly unknown[]
   readonly options: ChildOptions
   readonly epoch: number
-  readonly idleMs?: number | undefined
-  readonly leavesEarly?: boolean | undefined
   readonly onLoss?: OnLoss | undefined
   readonly isSingleton?: boolean | undefined
   readonly owner?: string | undefined
   readonly place?: KeptPlace | undefined
 }): RootSpawnRequest {
-  const { path, number, definition, args, options, epoch, idleMs, leavesEarly, onLoss, isSingleton, owner } =
-    root
+  const { path, number, definition, args, options, epoch, onLoss, isSingleton, owner } = root
   return {
     path,
     ...(number === undefined ? {} : { number }),
@@ -58,7 +55,6 @@ export function spawnRequestOf(root: {
     args,
     options,
     epoch,
-    ...(idleMs === undefined ? {} : { idleMs, leavesEarly }),
     ...(onLoss === undefined ? {} : { onLoss }),
     ...(isSingleton === true ? { isSingleton } : {}),
     ...(owner === undefined ? {} : { owner }),

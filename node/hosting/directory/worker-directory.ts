@@ -5,6 +5,7 @@ import { failedExit } from '../../../runtime/protocol/exit.ts'
 import { withTimeout } from '../../../runtime/time/timeout.ts'
 import { keyOf } from '../entities/entity-types.ts'
 import { hashedThread } from '../thread-placement/entity-hash.ts'
+import type { FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { Exit } from '../../../runtime/protocol/exit.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { Home } from '../../../transports/link/record.ts'
@@ -43,8 +44,7 @@ export class WorkerDirectory implements DirectoryClient {
     void this.#lookUp(path, waitMs).then((found) => {
       if (found === null || !('reason' in found)) return answer(found ?? undefined)
       // Only the main thread knows why an entity failed, and `answer` refuses the waiting messages at once.
-      this.#rootHost().endpoint.runtime.host.asks.failureOf = (other) =>
-        other === path ? (found.failure ?? undefined) : undefined
+      this.#noteFailure(path, found.failure ?? undefined)
       return answer(found.reason)
     })
   }
@@ -103,10 +103,11 @@ export class WorkerDirectory implements DirectoryClient {
     const { found, threads } = answer
     if (threads.length > 0) this.#threads.set(typeOf(path), threads)
     else this.#threads.delete(typeOf(path))
-    return found !== null && 'recovery' in found ? this.#start(path, found) : found
+    return found !== null && 'recovery' in found ? this.start(path, found) : found
   }
 
-  #start(path: string, { version, epoch, idleMs, leavesEarly, recovery }: EntityStart): Home {
+  /** Starts an entity that the main thread has given a home on this worker. @param isVisit see `RootHost.activate` */
+  start(path: string, { version, epoch, idleMs, leavesEarly, recovery }: EntityStart, isVisit: boolean = false): Home {
     const rootHost = this.#rootHost()
     const order = {
       path,
@@ -119,16 +120,23 @@ export class WorkerDirectory implements DirectoryClient {
       leavesEarly,
     }
     const home = { top: path, thread: rootHost.endpoint.thread, epoch }
-    const start = (): void => rootHost.activate(order)
+    const start = (): void => rootHost.activate(order, undefined, isVisit)
     try {
       if (recovery === null || this.#journal === undefined) start()
       else this.#journal.withRecovery(path, recovery, start)
     } catch (error) {
       const fault = Fault.wrap(error, 'start-failed', `Cannot activate "${path}"`)
-      rootHost.endpoint.runtime.host.events.emit('failed', { path }, fault)
+      // The node is stopping, which is no failure to report.
+      if (fault.code !== 'actor-stopped') rootHost.endpoint.runtime.host.events.emit('failed', { path }, fault)
+      this.#noteFailure(path, fault.toJSON())
       this.gone(home, failedExit(fault))
     }
     return home
+  }
+
+  /** For the messages that are refused next. */
+  #noteFailure(path: string, failure: FaultRecord | undefined): void {
+    this.#rootHost().endpoint.runtime.host.asks.failureOf = (other) => (other === path ? failure : undefined)
   }
 
   #tell(method: string, input: unknown): void {

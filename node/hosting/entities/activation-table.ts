@@ -152,6 +152,12 @@ export class ActivationTable implements ActiveEntities {
     await Promise.all(later)
   }
 
+  /** For an entity that was admitted without `leavesEarly`, because it might have left at once. */
+  noteNewcomer(cell: Cell): void {
+    const activation = this.#byCell.get(cell)
+    if (activation !== undefined) this.#addNewcomer(activation, this.#host.clock.now())
+  }
+
   cells(): Iterable<Cell> {
     return this.#byCell.keys()
   }

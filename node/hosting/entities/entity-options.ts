@@ -21,8 +21,8 @@ export interface EntityOptions {
   readonly residentMax?: number
   /**
    * Idle time before passivation, in milliseconds; 100 to 2,147,483,647. Without it, that time is 60,000, and a durable
-   * entity that has no resources and was used only in its first second passivates as soon as 2,048 newer ones are
-   * active in its thread.
+   * entity without resources may passivate sooner: on a busy node right after its first ask, and otherwise once 2,048
+   * newer ones are active in its thread, if it was used only in its first second.
    */
   readonly idleMs?: number
   /**

@@ -29,8 +29,8 @@ export interface ThreadedActivatorDeps<H> {
    * fails
    */
   start(path: string, kind: EntityType): Promise<void>
-  /** Assigns a home without starting the entity, if it belongs on that thread. */
-  reserve(path: string, kind: EntityType, thread: number): boolean
+  /** Assigns a home without starting the entity, if it belongs on a certain worker, and on `thread` if that is given. */
+  reserve(path: string, kind: EntityType, thread: number | undefined): boolean
   /** Passivates idle entities of one type or of any. Resolves with the number evicted. */
   evict(name: string | undefined, count: number): Promise<number>
 }
@@ -69,10 +69,10 @@ export class ThreadedActivator<H> {
   }
 
   /**
-   * Gives an entity that has no home one on the thread, which starts it. Returns false, having done nothing, if the
-   * entity belongs elsewhere, is cooling down or would have to wait for capacity.
+   * Gives an entity that has no home one on its worker, which starts it. Returns false, having done nothing, if the
+   * entity does not belong on `thread`, is cooling down or would have to wait for capacity.
    */
-  reserve(path: string, thread: number): boolean {
+  reserve(path: string, thread?: number): boolean {
     const { host, register, cooldowns, reserve } = this.#deps
     const kind = register.find(path)
     if (kind === undefined || !this.#hasRoom(kind) || cooldowns.isCooling(path, host.clock.now()))

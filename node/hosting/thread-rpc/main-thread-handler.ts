@@ -1,21 +1,21 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
-import { Fault } from '../../../runtime/faults/fault.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { finishVisits } from '../entities/visits/visit-finisher.ts'
+import { prepareStart } from '../directory/entity-start.ts'
 import { threadTable } from './rpc-table.ts'
 import type { IdTranslator } from '../../../transports/link/id-translation.ts'
-import type { NodeDirectory } from '../directory/node-directory.ts'
+import type { EntityStartDeps } from '../directory/entity-start.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { HomeEntry } from '../directory/home-table.ts'
-import type { EntityLookup, EntityStart, JournalRecovery } from './thread-protocol.ts'
+import type { EntityLookup, EntityStart } from './thread-protocol.ts'
+import type { Endpoint } from '../threads/endpoint.ts'
 import type { Host } from '../../../runtime/cell/cell.ts'
-import type { JournalServer } from './journal/journal-server.ts'
 
-export interface MainThreadHandlerDeps {
-  readonly directory: NodeDirectory
+export interface MainThreadHandlerDeps extends EntityStartDeps {
   readonly ids: IdTranslator
   readonly host: Host
-  /** Undefined on a node without a journal. */
-  readonly journal: JournalServer | undefined
-  isDurable(entityType: string): boolean
+  /** It is constructed later. */
+  endpoint(): Endpoint
   /** The workers that an entity's type hashes to; none for other paths. */
   hashedThreads(path: string): readonly number[]
 }
@@ -37,6 +37,11 @@ export class MainThreadHandler {
       const found = (entry && (await this.#prepare(entry))) ?? (await this.#awaken(path, waitMs, thread))
       return { found, threads: this.#deps.hashedThreads(path) }
     },
+    'end-visits': (visits, thread) => {
+      const { directory, journal, endpoint } = this.#deps
+      invariant(journal !== undefined, 'A node without a journal has made a visit')
+      return finishVisits({ directory, journal, endpoint: endpoint() }, thread, visits)
+    },
     'node-request': (request) => this.#deps.host.services?.call(request),
     'start-far': ({ child, owner }) => this.#deps.host.remoteSpawner?.start(child, owner).then(() => null),
   })
@@ -48,24 +53,8 @@ export class MainThreadHandler {
     )
   }
 
-  /** Returns undefined if the entity has lost its home while its records were read. */
-  async #prepare(entry: HomeEntry): Promise<EntityStart | undefined> {
-    const { directory, journal, isDurable } = this.#deps
-    const { order, thread, top: id } = entry
-    const { version, epoch, idleMs, leavesEarly } = order
-    if (journal === undefined || !isDurable(order.definition))
-      return { version, epoch, idleMs, leavesEarly, recovery: null }
-    const { promise, resolve } = Promise.withResolvers<EntityStart | undefined>()
-    const finish = (recovery: JournalRecovery | Fault): void => {
-      entry.abandonRecovery = undefined
-      if (directory.homes.get(id) === entry) resolve({ version, epoch, idleMs, leavesEarly, recovery })
-      else if (!Fault.is(recovery)) journal.release({ id, epoch: recovery.epoch })
-    }
-    entry.abandonRecovery = () => resolve(undefined)
-    journal
-      .recover(thread, { id, epoch: null })
-      .then(finish, (error: unknown) => finish(Fault.wrap(error, 'call-failed', `Cannot recover "${id}"`)))
-    return await promise
+  #prepare(entry: HomeEntry): Promise<EntityStart | undefined> {
+    return new Promise((resolve) => prepareStart(this.#deps, entry, resolve))
   }
 
   #awaken(path: string, waitMs: number, thread: number): Promise<EntityLookup> {

@@ -6,6 +6,8 @@ import type { Fault, FaultRecord } from '../../../runtime/faults/fault.ts'
 import type { Claim, JournalHead, WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 import type { Home } from '../../../transports/link/record.ts'
+import type { CarriedAsk } from '../../../transports/routing/visitor.ts'
+import type { EndedVisits } from '../entities/visits/visit-protocol.ts'
 import type { CommandRequest } from './command-protocol.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { ActivationStats } from '../entities/entity-view.ts'
@@ -116,6 +118,8 @@ export interface ThreadCalls extends JournalCalls {
     /** `threads` are the workers that its type hashes to. */
     readonly answer: { readonly found: EntityLookup | EntityStart; readonly threads: readonly number[] }
   }
+  /** Main thread only: stores the records of visits, and answers like `journal-append`. */
+  'end-visits': { readonly input: EndedVisits; readonly answer: JournalCalls['journal-append']['answer'] }
   /** Workers only: finds or activates an entity that hashes to this thread. */
   locate: { readonly input: string; readonly answer: EntityLookup }
   /** Passivates idle entities of one or any definition; returns the count. */
@@ -197,6 +201,8 @@ export interface ThreadNotifications {
   ready: { readonly fault: FaultRecord | null }
   /** Roots below an entity's path have got or lost a home in the cluster. */
   'nested-roots': { readonly paths: readonly string[]; readonly exist: boolean }
+  /** Starts an entity on a worker, and gives it the ask if there is one. */
+  visit: readonly [path: string, start: EntityStart, ask: CarriedAsk | null]
   /** A root can receive messages. */
   placed: string
   /** A moving root no longer accepts messages. */

@@ -9,6 +9,7 @@ import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { PlaceRequest } from '../thread-placement/place.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Threads } from '../../../runtime/contracts/threads.ts'
+import type { VisitPolicy } from '../entities/visits/visit-policy.ts'
 
 export interface ThreadCoordinatorDeps {
   readonly name: string
@@ -22,6 +23,7 @@ export interface ThreadCoordinatorDeps {
   readonly threadHeapMiBMax?: number | undefined
   readonly failpoint?: ((thread: number, step: MoveStep, rootPath: string) => void) | undefined
   readonly entities: EntityManager
+  readonly visitPolicy?: VisitPolicy | undefined
   /** Whether workers may run actors only while the node holds a lease. */
   readonly isLeased?: boolean | undefined
 }

@@ -139,6 +139,9 @@ type Positions = WeakMap<Cell, Map<string, ClientPosition>>
 interface Generation {
   readonly positions: Positions
   readonly previous: Positions | undefined
+  /** What entities that have passivated after one ask have left, by their paths. */
+  readonly left: Map<string, CarriedPositions>
+  readonly previousLeft: Map<string, CarriedPositions> | undefined
   readonly endMs: number
   count: number
 }
@@ -152,6 +155,8 @@ function generationOf(host: Host): Generation {
   const next: Generation = {
     positions: new WeakMap(),
     previous: known?.positions,
+    left: new Map(),
+    previousLeft: known?.left,
     endMs: nowMs + generationMs,
     count: 0,
   }
@@ -168,6 +173,7 @@ function forgetPositions(cell: Cell): void {
 
 export function positionOf(cell: Cell, { client }: Pick<AskOrder, 'client'>): ClientPosition {
   const generation = generationOf(cell.host)
+  takeLeftPositions(cell, generation)
   const byClient = generation.positions.get(cell) ?? new Map<string, ClientPosition>()
   const known = byClient.get(client) ?? generation.previous?.get(cell)?.get(client)
   const position = known?.holdsFor(cell) === true ? known : new ClientPosition()
@@ -201,6 +207,35 @@ export function capturePositions(cell: Cell): CarriedPositions {
     carried.push([client, fits ? data : { ...data, unstored: [] }])
   }
   return carried
+}
+
+/**
+ * Keeps the positions of an idle entity for its next activation on this thread, so that it can passivate at once.
+ * @returns false, having kept nothing, if they have results or reads, which must follow the entity through a handoff
+ */
+export function leavePositions(cell: Cell): boolean {
+  const carried = capturePositions(cell)
+  const hasMore = ([, { reads, unrecorded, unstored = [] }]: CarriedPositions[number]): boolean =>
+    reads.length + unrecorded.length + unstored.length > 0
+  if (carried.some(hasMore)) return false
+  if (carried.length > 0) generationOf(cell.host).left.set(cell.path, carried)
+  return true
+}
+
+/** Also call it if the record of the ask that they count as started has failed. */
+export function forgetLeftPositions(host: Host, path: string): void {
+  const generation = generations.get(host)
+  generation?.left.delete(path)
+  generation?.previousLeft?.delete(path)
+}
+
+function takeLeftPositions(cell: Cell, { left, previousLeft }: Generation): void {
+  if (left.size + (previousLeft?.size ?? 0) === 0) return
+  const { path } = cell
+  const carried = left.get(path) ?? previousLeft?.get(path)
+  if (carried === undefined) return
+  forgetLeftPositions(cell.host, path)
+  restorePositions(cell, carried)
 }
 
 export function restorePositions(cell: Cell, carried: CarriedPositions): void {

@@ -4,8 +4,11 @@ import { currentState, isRewrite } from './replay.ts'
 import { isSameState } from './same-state.ts'
 import { erasedAtMs } from './erasure-mark.ts'
 import type { Cell } from '../../cell/cell.ts'
+import type { CommitCause } from '../../contracts/commit.ts'
 import type { Envelope, Postponed } from '../../protocol/envelope.ts'
 import type { Durable } from '../durable.ts'
+
+export const importCause: CommitCause = ['(import)', null]
 
 export interface ImportRequest {
   /** A commit with the state and the timers. */
@@ -65,7 +68,7 @@ async function store(
     const own = [...durable.deliveryState.timers.values()]
     ;(durable.stage().timers ??= []).push(...own.map(({ key }) => ({ key })), ...timers)
   }
-  durable.replaceState(state, undefined, ['(import)', null])
+  durable.replaceState(state, undefined, importCause)
   await durable.settle(false)
   return exists ? 'replaced' : 'created'
 }

@@ -15,7 +15,7 @@ import type { Fault } from '../../faults/fault.ts'
 import type { DeliveryState } from '../delivery-state.ts'
 import type { CapturedDurable, Durability, Staged } from '../durable-context.ts'
 import type { OutputGate } from '../../messaging/output-gate.ts'
-import type { WritePermit } from '../../contracts/journal.ts'
+import type { Journal, WritePermit } from '../../contracts/journal.ts'
 
 export interface NewRecord {
   readonly kind: 'commit' | 'whole' | 'end'
@@ -149,7 +149,7 @@ export class CommitLog {
     const bytes = definition.isAtomic || !definition.hasOutputGate ? body.byteLength : 0
     const isOneOfMany = isMedium(bytes) && addMediumBytes(this.owner.durability.journal, bytes)
     if (bytes >= largeRecordBytes || isOneOfMany) this.#usePermit(seq, bytes)
-    const journal = this.#held ?? this.owner.durability.journal
+    const journal = this.#held ?? this.#journal
     journal.append(
       {
         id: this.id,
@@ -191,7 +191,7 @@ export class CommitLog {
   ): void {
     const { id, epoch } = this
     const atMs = this.#cell.host.clock.wall()
-    this.owner.durability.journal.append(
+    this.#journal.append(
       { id, epoch, seq, kind: 'snapshot', atMs, body, tags: noTags, keepFrom, wakeMs: undefined },
       done,
     )
@@ -199,7 +199,11 @@ export class CommitLog {
 
   release(): void {
     this.isReleased = true
-    this.owner.durability.journal.release(this.id, this.epoch)
+    this.#journal.release(this.id, this.epoch)
+  }
+
+  get #journal(): Pick<Journal, 'append' | 'release'> {
+    return this.#cell.extrasIfAny?.visit ?? this.owner.durability.journal
   }
 
   /** A new permit also covers the waiting messages, so that their records can share a sync. */

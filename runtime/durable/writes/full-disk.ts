@@ -22,6 +22,11 @@ export function noteAppend(durability: object, fault: Fault | undefined, clock: 
     streaks.set(durability, { count: (streaks.get(durability)?.count ?? 0) + 1, fault, atMs: clock.now() })
 }
 
+/** Whether the last append has found the disk full. */
+export function hasFailedAppend(durability: object): boolean {
+  return streaks.has(durability)
+}
+
 export function isDiskFull(durability: object): boolean {
   return (streaks.get(durability)?.count ?? 0) >= failuresUntilFull
 }

@@ -18,6 +18,7 @@ import type {
   WakeTime,
   WritePermit,
 } from '../../../../runtime/contracts/journal.ts'
+import type { VisitRecord } from '../../entities/visits/visit-protocol.ts'
 import type { JournalRecovery, ThreadCalls, ThreadNotifications } from '../thread-protocol.ts'
 
 /** Maximum append bytes in flight per thread. A single batch may exceed it. */
@@ -119,6 +120,17 @@ export class JournalClient implements Journal {
     } else this.#open.refuse(fault, done)
     if (this.#open.bytes >= batchBytesMin) this.#close()
     this.#schedule()
+  }
+
+  /**
+   * Has the main thread store the records of visits. They are sent at once, because it must know that their cells have
+   * ended before it hears anything else of them. `close` waits for them like for any append.
+   */
+  endVisits(ended: readonly (readonly [VisitRecord, { stored: Done }])[]): void {
+    const batch = new PendingAppends()
+    for (const [{ record }, visit] of ended) batch.add(record, (fault) => visit.stored(fault))
+    const visits = ended.map(([{ visit }]) => visit)
+    this.#await(batch, this.#deps.call('end-visits', { records: batch.take(), visits }))
   }
 
   permit(bytes: number): WritePermit {
@@ -280,22 +292,22 @@ export class JournalClient implements Journal {
   }
 
   #send(batch: PendingAppends): void {
+    this.#waitingBytes -= batch.bytes
+    this.#waitingCount -= batch.count
+    if (batch.count > 0) return this.#await(batch, this.#deps.call('journal-append', batch.take()))
     this.#sent.push(batch)
-    const { bytes, count } = batch
-    this.#waitingBytes -= bytes
-    this.#waitingCount -= count
-    if (count === 0) {
-      batch.answer(null)
-      this.#schedule()
-      return
-    }
-    this.#inFlightBytes += bytes
+    batch.answer(null)
+    this.#schedule()
+  }
+
+  #await(batch: PendingAppends, answer: Promise<ThreadCalls['journal-append']['answer']>): void {
+    this.#sent.push(batch)
+    this.#inFlightBytes += batch.bytes
     const answered = (): void => {
-      this.#inFlightBytes -= bytes
+      this.#inFlightBytes -= batch.bytes
       this.#schedule()
     }
-    void this.#deps
-      .call('journal-append', batch.take())
+    void answer
       .then(
         (faults) => batch.answer(faults),
         (fault: unknown) => batch.failUnknown(Fault.wrap(fault, 'call-failed', 'Cannot append')),

@@ -4,7 +4,7 @@ import { threadTable } from '../rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import { requestPermit } from '../../../../runtime/durable/writes/write-budget.ts'
 import type { Fault } from '../../../../runtime/faults/fault.ts'
-import type { Journal, JournalRecord, WritePermit } from '../../../../runtime/contracts/journal.ts'
+import type { Append, Journal, JournalRecord, WritePermit } from '../../../../runtime/contracts/journal.ts'
 import type { JournalRecovery, ThreadCalls } from '../thread-protocol.ts'
 import type { RecordBatch } from './record-batch.ts'
 import type { Clock } from '../../../../runtime/contracts/clock.ts'
@@ -38,7 +38,7 @@ export class JournalServer {
   }
 
   readonly #methods = threadTable({
-    'journal-append': (batch) => this.#append(batch),
+    'journal-append': (batch) => this.appendAll(appendsOf(batch)),
     'journal-permit': (request, thread) => this.#permit(thread, request),
     'journal-recover': (request, thread) => this.recover(thread, request),
     'journal-read': (request) => this.#read(request),
@@ -67,6 +67,32 @@ export class JournalServer {
     if (this.#isAlive(thread)) this.#own(id, { epoch: claim.epoch, thread })
     else this.#journal.release(id, claim.epoch)
     return { epoch: claim.epoch, seq: claim.seq, page: page.count === 0 ? null : page.take(), isAll }
+  }
+
+  /** Like `recover`, if `Journal.claimUnused` can tell at once that there are no records. */
+  claimUnused(thread: number, id: string): JournalRecovery | undefined {
+    const epoch = this.#isAlive(thread) ? this.#journal.claimUnused?.(id)?.epoch : undefined
+    if (epoch === undefined) return undefined
+    this.#own(id, { epoch, thread })
+    return { epoch, seq: 0, page: null, isAll: true }
+  }
+
+  /** @param onDurable is called for each record as soon as it is durable, and may return a fault for it */
+  appendAll(
+    appends: readonly Append[],
+    onDurable?: (append: Append, place: number) => Fault | undefined,
+  ): Promise<ThreadCalls['journal-append']['answer']> {
+    const faults: (Fault | null)[] = appends.map(() => null)
+    let left = appends.length
+    return new Promise((resolve) => {
+      // Appends of different actors may complete out of order.
+      for (const [place, append] of appends.entries())
+        this.#journal.append(append, (fault) => {
+          faults[place] = fault ?? onDurable?.(append, place) ?? null
+          if (--left > 0) return
+          resolve(faults.some((one) => one !== null) ? faults : null)
+        })
+    })
   }
 
   release({ id, epoch }: { readonly id: string; readonly epoch: number }): void {
@@ -99,21 +125,6 @@ export class JournalServer {
   #endPermit(key: string): void {
     this.#permits.get(key)?.end()
     this.#permits.delete(key)
-  }
-
-  #append(batch: RecordBatch): Promise<ThreadCalls['journal-append']['answer']> {
-    const appends = appendsOf(batch)
-    const faults: (Fault | null)[] = appends.map(() => null)
-    let left = appends.length
-    return new Promise((resolve) => {
-      // Appends of different actors may complete out of order.
-      for (const [place, append] of appends.entries())
-        this.#journal.append(append, (fault) => {
-          faults[place] = fault ?? null
-          if (--left > 0) return
-          resolve(faults.some((one) => one !== null) ? faults : null)
-        })
-    })
   }
 
   #own(id: string, owner: Owner): void {

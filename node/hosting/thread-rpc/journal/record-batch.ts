@@ -5,12 +5,15 @@ import type { Append, JournalRecord, RecordKind } from '../../../../runtime/cont
 /** Per-record overhead counted against byte limits. */
 export const recordOverheadBytes = 128
 
-/** Uses buffers because copying bytes is cheaper than serializing individual values. */
+/**
+ * A large batch uses buffers, because copying bytes is cheaper than serializing individual values. A small one is plain
+ * data, because any buffer sends its whole message down the codec's slow path.
+ */
 export interface RecordBatch {
-  /** Concatenated bodies. */
-  readonly slab: Uint8Array
+  /** Concatenated bodies, as bytes or as Latin-1 text. */
+  readonly slab: Uint8Array | string
   /** Eight for each record, NaN for what is undefined. */
-  readonly numbers: Float64Array
+  readonly numbers: Float64Array | readonly number[]
   /** Space-separated ids, or a single id shared by all records. */
   readonly ids: string
   /** Tags per record; null if no record has any. */
@@ -21,14 +24,14 @@ type Loaded = Append | JournalRecord
 
 const numbersEach = 8
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
-/** V8 keeps an array of this size in its heap, which is far cheaper. Most recoveries and lone appends fit. */
-const firstBytes = 64
+const plainMax = { records: 64, bytes: 8_192 }
 /** Small, because a batch that outlives its sync often stays allocated until the next full collection. */
 const grownBytesMin = 512
+const noBytes = Buffer.alloc(0)
 
 /** Gathers records. What is added is copied. */
 export class BatchBuilder {
-  #slab = new Uint8Array(firstBytes)
+  #slab: Buffer = noBytes
   #slabBytes = 0
   readonly #numbers: number[] = []
   readonly #ids: string[] = []
@@ -63,10 +66,13 @@ export class BatchBuilder {
   /** Finishes the batch. Do not add records afterwards. */
   take(): RecordBatch {
     const [first = ''] = this.#ids
+    const isPlain = this.count <= plainMax.records && this.#slabBytes <= plainMax.bytes
+    const { buffer, byteOffset } = this.#slab
     return {
-      // A view would move a small array out of the heap.
-      slab: this.#slab[this.#slabBytes <= firstBytes ? 'slice' : 'subarray'](0, this.#slabBytes),
-      numbers: new Float64Array(this.#numbers),
+      slab: isPlain
+        ? this.#slab.toString('latin1', 0, this.#slabBytes)
+        : new Uint8Array(buffer, byteOffset, this.#slabBytes),
+      numbers: isPlain ? this.#numbers : new Float64Array(this.#numbers),
       ids: this.#hasOneId ? first : this.#ids.join(' '),
       tags: this.#tags ?? null,
     }
@@ -75,8 +81,8 @@ export class BatchBuilder {
   #load(body: Uint8Array): void {
     const end = this.#slabBytes + body.byteLength
     if (end > this.#slab.byteLength) {
-      const larger = new Uint8Array(Math.max(end, this.#slab.byteLength * 2, grownBytesMin))
-      larger.set(this.#slab.subarray(0, this.#slabBytes))
+      const larger = Buffer.allocUnsafe(Math.max(end, this.#slab.byteLength * 2, grownBytesMin))
+      if (this.#slabBytes > 0) this.#slab.copy(larger, 0, 0, this.#slabBytes)
       this.#slab = larger
     }
     this.#slab.set(body, this.#slabBytes)
@@ -97,9 +103,10 @@ export function recordsOf(batch: RecordBatch): JournalRecord[] {
 }
 
 function unload<T>(
-  { slab, numbers, ids, tags }: RecordBatch,
+  { slab: bodies, numbers, ids, tags }: RecordBatch,
   make: (common: Omit<JournalRecord, 'position'>, number: (field: number) => number) => T,
 ): T[] {
+  const slab = typeof bodies === 'string' ? bytesOf(bodies) : bodies
   const names = ids.split(' ')
   const records: T[] = []
   let offset = 0
@@ -119,6 +126,13 @@ function unload<T>(
   }
   invariant(offset === slab.byteLength, 'A batch of records has more bytes than its records')
   return records
+}
+
+/** Not from the pool of `Buffer`, since a decoded state may keep a view of these bytes. */
+function bytesOf(text: string): Uint8Array {
+  const bytes = Buffer.allocUnsafeSlow(text.length)
+  bytes.write(text, 'latin1')
+  return new Uint8Array(bytes.buffer)
 }
 
 function given(number: number): number | undefined {
