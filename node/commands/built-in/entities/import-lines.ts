@@ -20,6 +20,7 @@ import { reservedKindOf } from '../../../../runtime/durable/timers/internal-kind
 import { applyMarks } from './state-marks.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { CommitCodec } from '../../../../runtime/contracts/commit.ts'
+import type { IndexFields } from '../../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Table } from '../../../../runtime/definitions/sql-tables.ts'
 import type { ReadLine } from '../../../journal/import-export/export-file.ts'
@@ -29,6 +30,8 @@ export interface ImportLine {
   readonly path: string
   /** A commit with the state, in the loaded version, and the timers. */
   readonly body: Uint8Array
+  /** What `index` returns for the state. Undefined if the type has no index. */
+  readonly fields: IndexFields | null | undefined
   readonly hasTimers: boolean
   readonly erasedAtMs: number | undefined
 }
@@ -104,20 +107,20 @@ export class ImportLines {
       this.#codec.encode(
         {
           state: { version: definition.version, data, ...(lacking && { removed: lacking }) },
-          timers: timers.map((timer) => this.#timerOf(timer)),
+          ...(timers.length > 0 && { timers: timers.map((timer) => this.#timerOf(timer)) }),
         },
         'store its state',
       ),
     )
     cellsOf(this.#tables, key, data)
-    const fields =
-      definition.spec.index === undefined ? null : rowFields(indexFieldsOf(definition, copyData(data)))
+    const indexed = definition.spec.index && indexFieldsOf(definition, copyData(data))
+    const fields = indexed === undefined ? null : rowFields(indexed)
     if (comparedFields(definition, fields).length > indexFieldsMax)
       throw new TypeError(`index returns more than ${indexFieldsMax} fields`)
     if (fields !== null) encodeFields(this.#codec, path, fields)
     if (new Set(timers.map((timer: DurableTimer) => timer.key)).size < timers.length)
       throw new TypeError('two timers have the same key')
-    return { path, body, hasTimers: timers.length > 0, erasedAtMs }
+    return { path, body, fields: indexed, hasTimers: timers.length > 0, erasedAtMs }
   }
 
   #timerOf(given: unknown): DurableTimer {

@@ -9,6 +9,7 @@ import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.
 import { defineCommand } from '../../framework/define.ts'
 import { file, flag, option, text } from '../../framework/parameters.ts'
 import { journalAccess } from '../journal/journal-access.ts'
+import { importUnused } from './import-unused.ts'
 import { formatLevels, requireFormatLevel } from '../../../../runtime/contracts/format-level.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ImportOutcome } from '../../../../runtime/durable/state/import-state.ts'
@@ -161,7 +162,8 @@ async function importFile(
       { signal },
     )
   const flush = async (): Promise<void> => {
-    const outcomes = (await Promise.all(batch.map(send))) as ImportOutcome[]
+    const stored = await importUnused(host, definition, batch)
+    const outcomes = await Promise.all(batch.map(async (line) => (stored.has(line) ? 'created' : send(line))))
     for (const [at, { line, path }] of batch.entries()) {
       const reason = outcomes[at] as ImportOutcome
       result[reason]++

@@ -133,3 +133,23 @@ test('a deleted field stays deleted through an export and an import', async () =
   expect(await load([line, { ...line, key: 'copy' }])).toMatchObject({ equal: 1, created: 1 })
   expect(await service.node.entity(person, 'copy').ask('get')).toStrictEqual({ name: '', age: 0 })
 })
+
+test('an unused key gets the record and the index row that an active entity gets, without an activation', async () => {
+  const { node } = service as any
+  const { journal, codec } = node.runtime.host.durability
+  const { tally } = node.entityManager.register.get('person')
+  const states = [{ name: 'Zoe', age: 1, more: null }, { name: 'Zia', age: 2 }, { age: 3, name: 'Zed', more: [{}] }]
+  const linesOf = (way) => states.map((state, at) => ({ key: `${way} ${at}`, state }))
+  for (const { key } of linesOf('active')) await node.entity(person, key).ask('get')
+  const { activated } = tally
+  expect(await load([...linesOf('active'), ...linesOf('unused')])).toMatchObject({ created: 6 })
+  expect(tally.activated).toBe(activated)
+  const recordsOf = (way) =>
+    Promise.all(
+      linesOf(way).map(async ({ key }) =>
+        (await journal.read(node.entity(person, key).path, 0, 9)).map(({ kind, seq, body }) => [kind, seq, codec.decode(body)]),
+      ),
+    )
+  expect(JSON.stringify(await recordsOf('unused'))).toBe(JSON.stringify(await recordsOf('active')))
+  expect((await node.query(person, { where: { initial: 'Z' } })).rows).toHaveLength(6)
+})
