@@ -182,7 +182,11 @@ export class Recovery {
     await index.noteNewActors(heads.filter((head) => head === null).length)
   }
 
-  #claim({ owner, wanted, isFollowing }: Pick<ClaimRequest, 'owner' | 'wanted' | 'isFollowing'>): RecoveryCursor {
+  #claim({
+    owner,
+    wanted,
+    isFollowing,
+  }: Pick<ClaimRequest, 'owner' | 'wanted' | 'isFollowing'>): RecoveryCursor {
     const { owners, damage } = this.#deps
     const head = owner.head(Infinity)
     const last = Math.max(owner.epoch, head.epoch)

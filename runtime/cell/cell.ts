@@ -33,7 +33,13 @@ import type { Activator } from '../contracts/activator.ts'
 import type { Clock } from '../contracts/clock.ts'
 import type { DeadLetters, DeadReason } from '../messaging/dead-letters.ts'
 import type { ActorDefinition, Behaviour } from '../definitions/definition.ts'
-import type { AtomicContext, Durability, DurableContext, ReliableInbox, VisitHold } from '../durable/durable-context.ts'
+import type {
+  AtomicContext,
+  Durability,
+  DurableContext,
+  ReliableInbox,
+  VisitHold,
+} from '../durable/durable-context.ts'
 import type { Remoting } from '../contracts/remoting.ts'
 import type { Envelope, Addressable } from '../protocol/envelope.ts'
 import type { EventLog } from './diagnostics/event-log.ts'

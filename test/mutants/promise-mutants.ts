@@ -1,7 +1,10 @@
 // Each removes one of the rules by which a state is stored as it was left, and an effect happens once.
 import type { Mutant } from './mutant.ts'
 
-const visitTests = ['test/properties/visits/durability.test.ts', 'test/properties/visits/same-results.test.ts']
+const visitTests = [
+  'test/properties/visits/durability.test.ts',
+  'test/properties/visits/same-results.test.ts',
+]
 
 export const promiseMutants: readonly Mutant[] = [
   {

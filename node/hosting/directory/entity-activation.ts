@@ -84,7 +84,8 @@ export function createActivator(deps: EntityActivationDeps): ThreadedActivator<H
   })
   homes.released = ({ top: rootPath, thread, leavingSinceMs }, exit) => {
     // A lost thread's unsent messages are gone, and a visit has sent none, so no affinity is needed.
-    if (exit !== undefined && exit.cause !== 'node-lost' && leavingSinceMs === undefined) pins.note(rootPath, thread, host.clock.now())
+    if (exit !== undefined && exit.cause !== 'node-lost' && leavingSinceMs === undefined)
+      pins.note(rootPath, thread, host.clock.now())
     activator.released(rootPath, exit)
   }
   return activator

@@ -101,7 +101,8 @@ export class HomeEntry {
 
   settle(): void {
     // A move that has failed because the cell had ended.
-    if (this.leavingSinceMs !== undefined && this.#whenGone !== undefined) return void (this.state = 'leaving')
+    if (this.leavingSinceMs !== undefined && this.#whenGone !== undefined)
+      return void (this.state = 'leaving')
     this.state = 'settled'
     this.wasAwaited = this.isCaptured && this.#waiting.length > 0
     this.isCaptured = false

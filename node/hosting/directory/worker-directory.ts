@@ -107,7 +107,11 @@ export class WorkerDirectory implements DirectoryClient {
   }
 
   /** Starts an entity that the main thread has given a home on this worker. @param isVisit see `RootHost.activate` */
-  start(path: string, { version, epoch, idleMs, leavesEarly, recovery }: EntityStart, isVisit: boolean = false): Home {
+  start(
+    path: string,
+    { version, epoch, idleMs, leavesEarly, recovery }: EntityStart,
+    isVisit: boolean = false,
+  ): Home {
     const rootHost = this.#rootHost()
     const order = {
       path,
@@ -127,7 +131,8 @@ export class WorkerDirectory implements DirectoryClient {
     } catch (error) {
       const fault = Fault.wrap(error, 'start-failed', `Cannot activate "${path}"`)
       // The node is stopping, which is no failure to report.
-      if (fault.code !== 'actor-stopped') rootHost.endpoint.runtime.host.events.emit('failed', { path }, fault)
+      if (fault.code !== 'actor-stopped')
+        rootHost.endpoint.runtime.host.events.emit('failed', { path }, fault)
       this.#noteFailure(path, fault.toJSON())
       this.gone(home, failedExit(fault))
     }

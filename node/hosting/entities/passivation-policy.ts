@@ -55,13 +55,19 @@ export function passivationBlocker(
 }
 
 /** @param isQuiet whether the actor has no writes in flight @param ignored flags that do not make it busy */
-export function passivationInputOf(cell: Cell, isQuiet: (cell: Cell) => boolean, ignored: number = 0): PassivationInput {
+export function passivationInputOf(
+  cell: Cell,
+  isQuiet: (cell: Cell) => boolean,
+  ignored: number = 0,
+): PassivationInput {
   const { flags, host, mailbox, signals } = cell
   const rare = cell.extrasIfAny
   return {
     // Every other flag indicates activity.
     isBusy:
-      (flags & ~(traced | enlisted | ignored)) !== 0 || host.current?.to === cell || host.supervision.isActing(cell),
+      (flags & ~(traced | enlisted | ignored)) !== 0 ||
+      host.current?.to === cell ||
+      host.supervision.isActing(cell),
     hasMail: !mailbox.isEmpty || signals !== undefined || (rare?.offers?.size ?? 0) > 0,
     children: cell.childCount,
     timers: rare?.timers?.size ?? 0,

@@ -15,7 +15,9 @@ test('across kills and a stop', { timeout: 240_000 }, async () => {
   let residentMax = 0
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
     const first = Math.max(-100, ...acknowledged.keys()) + 100
-    const child = spawn(process.execPath, [...writer, folder.path, String(first)], { stdio: ['ignore', 'pipe', 'inherit'] })
+    const child = spawn(process.execPath, [...writer, folder.path, String(first)], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
     const exited = new Promise((resolve) => child.once('exit', resolve))
     let lines = 0
     for await (const line of createInterface({ input: child.stdout })) {
@@ -31,7 +33,10 @@ test('across kills and a stop', { timeout: 240_000 }, async () => {
   // Without visits, 2,048 would stay.
   expect(residentMax).toBeLessThan(1_500)
   const keys = Array.from({ length: Math.max(...acknowledged.keys()) + 100 }, (_, key) => key)
-  const read = spawnSync(process.execPath, [...writer, folder.path], { input: JSON.stringify(keys), encoding: 'utf8' })
+  const read = spawnSync(process.execPath, [...writer, folder.path], {
+    input: JSON.stringify(keys),
+    encoding: 'utf8',
+  })
   const { sums, total } = JSON.parse(read.stdout)
   expect([...acknowledged].filter(([key, sum]) => sums[key] < sum)).toEqual([])
   expect(total).toBe(keys.filter((key) => key % 2 === 0 && sums[key] > 0).length)

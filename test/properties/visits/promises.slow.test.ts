@@ -14,7 +14,9 @@ const isFull = process.env['TEST_VARIATIONS'] === 'all'
 /** Simulated workers share the node's definitions, so they can also run those that no file exports. */
 function onWorkers(open: OpenStore, visitPolicy): OpenStore {
   return (options) => {
-    const isHosted = vi.spyOn(ModuleLoader.prototype, 'isHosted').mockImplementation((name) => name !== claimHolder.name)
+    const isHosted = vi
+      .spyOn(ModuleLoader.prototype, 'isHosted')
+      .mockImplementation((name) => name !== claimHolder.name)
     onTestFinished(() => isHosted.mockRestore())
     return open({ ...options, threads: 1, visitPolicy })
   }
@@ -53,7 +55,8 @@ describe.each(Object.entries(policies))('with visits %s', (state, policy) => {
   ])('the policy reaches the entities of %s', async (_, open) => {
     const visits = countVisits()
     const { node } = await onWorkers(open, policy)({ apps: [app] })
-    for (const key of 'abcdefghi') expect(await node.entity(purse, key).ask('add', 1, { retry: true })).toBe(1)
+    for (const key of 'abcdefghi')
+      expect(await node.entity(purse, key).ask('add', 1, { retry: true })).toBe(1)
     await node.advance(100)
     expect(visits()).toBe(state === 'on' ? 9 : 0)
   })

@@ -45,7 +45,15 @@ const step = fc.record({
 async function run(steps, seed: number, visitPolicy) {
   const random = seededRandom(seed)
   const delayMs = () => (seed % 2) * random.integer(3)
-  await using node: any = await startTestNode({ threads: 2, load, seed, delayMs, visitPolicy, log: false, latencies: true })
+  await using node: any = await startTestNode({
+    threads: 2,
+    load,
+    seed,
+    delayMs,
+    visitPolicy,
+    log: false,
+    latencies: true,
+  })
   const { journal, codec } = node.runtime.host.durability
   const claims = watchClaims(journal)
   const through = async (work) => {
@@ -60,7 +68,9 @@ async function run(steps, seed: number, visitPolicy) {
     const model = models.get(ref.path) ?? { type, key, sum: 0, due: 0 }
     models.set(ref.path, model)
     // A timer's turn among the asks depends on the time, and a read may overtake.
-    const sent = rest.asks.filter(({ name }, at) => rest.asks.length === 1 || !(isTimer(name) || (name === 'sum' && at > 0)))
+    const sent = rest.asks.filter(
+      ({ name }, at) => rest.asks.length === 1 || !(isTimer(name) || (name === 'sum' && at > 0)),
+    )
     const [replies, expected]: any[][] = [[], []]
     for (const { name, amount, how } of sent) {
       const options = {
@@ -92,10 +102,14 @@ async function run(steps, seed: number, visitPolicy) {
   const shown: any = { records: {} }
   for (const [path, { type, key, sum }] of models) {
     const { rows } = await through(node.query(types[type], { where: { sum: { gt: 0 } } }))
-    expect(rows.find((row) => row.key === key)?.fields).toEqual(sum === 0 ? undefined : { sum, at: new Date(sum) })
+    expect(rows.find((row) => row.key === key)?.fields).toEqual(
+      sum === 0 ? undefined : { sum, at: new Date(sum) },
+    )
     expect(await through(node.entity(types[type], key).ask('sum'))).toBe(sum)
     const records = await journal.read(path, 0, 1_000)
-    shown.records[path] = records.flatMap(({ kind, body }) => (kind === 'snapshot' ? [] : (codec.decode(body).events ?? [])))
+    shown.records[path] = records.flatMap(({ kind, body }) =>
+      kind === 'snapshot' ? [] : (codec.decode(body).events ?? []),
+    )
   }
   expect(await through(node.entity(receipts, 'all').ask('sum'))).toBe(all.sum)
   const { operations } = await through(node.admin.latencies())

@@ -6,7 +6,12 @@ import { startNode } from 'troupe'
 import { ledger, till } from './tills.ts'
 
 const [data, first] = process.argv.slice(2)
-const node: any = await startNode({ data, threads: 1, load: [new URL('tills.ts', import.meta.url).href], log: false })
+const node: any = await startNode({
+  data,
+  threads: 1,
+  load: [new URL('tills.ts', import.meta.url).href],
+  log: false,
+})
 const refOf = (key: number) => node.entity(key % 2 === 0 ? till : ledger, `k${key}`)
 
 if (first === undefined) {
@@ -19,7 +24,9 @@ if (first === undefined) {
   let [next, isStopping] = [Number(first), false]
   process.on('SIGTERM', () => ((isStopping = true), void node.stop()))
   const add = async (key: number) => {
-    const sum = await refOf(key).ask('add', 1).catch(() => undefined)
+    const sum = await refOf(key)
+      .ask('add', 1)
+      .catch(() => undefined)
     if (sum !== undefined) writeSync(1, `${key} ${sum} ${node.entityManager.register.resident}\n`)
   }
   await Promise.all(

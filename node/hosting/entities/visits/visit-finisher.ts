@@ -58,8 +58,12 @@ function finishVisit(
 }
 
 function homeLost(path: string): Fault {
-  return new Fault('handler-abandoned', `Cannot confirm a change of "${path}": it has left this node meanwhile`, {
-    hint: 'Treat the outcome as unknown.',
-    outcome: 'unknown',
-  })
+  return new Fault(
+    'handler-abandoned',
+    `Cannot confirm a change of "${path}": it has left this node meanwhile`,
+    {
+      hint: 'Treat the outcome as unknown.',
+      outcome: 'unknown',
+    },
+  )
 }

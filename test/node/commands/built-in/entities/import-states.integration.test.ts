@@ -138,7 +138,11 @@ test('an unused key gets the record and the index row that an active entity gets
   const { node } = service as any
   const { journal, codec } = node.runtime.host.durability
   const { tally } = node.entityManager.register.get('person')
-  const states = [{ name: 'Zoe', age: 1, more: null }, { name: 'Zia', age: 2 }, { age: 3, name: 'Zed', more: [{}] }]
+  const states = [
+    { name: 'Zoe', age: 1, more: null },
+    { name: 'Zia', age: 2 },
+    { age: 3, name: 'Zed', more: [{}] },
+  ]
   const linesOf = (way) => states.map((state, at) => ({ key: `${way} ${at}`, state }))
   for (const { key } of linesOf('active')) await node.entity(person, key).ask('get')
   const { activated } = tally
@@ -147,7 +151,11 @@ test('an unused key gets the record and the index row that an active entity gets
   const recordsOf = (way) =>
     Promise.all(
       linesOf(way).map(async ({ key }) =>
-        (await journal.read(node.entity(person, key).path, 0, 9)).map(({ kind, seq, body }) => [kind, seq, codec.decode(body)]),
+        (await journal.read(node.entity(person, key).path, 0, 9)).map(({ kind, seq, body }) => [
+          kind,
+          seq,
+          codec.decode(body),
+        ]),
       ),
     )
   expect(JSON.stringify(await recordsOf('unused'))).toBe(JSON.stringify(await recordsOf('active')))
