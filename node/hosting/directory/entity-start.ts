@@ -42,10 +42,13 @@ export function prepareStart(
 
 /** A stopping node gives the entities whose records it is reading the time that their workers would give their starts. */
 export async function finishStarts(host: Host, homes: HomeTable): Promise<void> {
-  const isRead = (entry: HomeEntry): boolean => entry.abandonRecovery !== undefined
   const entries = [...homes.entries()].filter(isRead)
   if (entries.length === 0) return
   const started = entries.map((entry) => new Promise<void>((resolve) => entry.whenSettled(resolve)))
   await withTimeout(host, shutdownMsDefault, Promise.all(started)).catch(() => undefined)
   for (const entry of entries.filter(isRead)) homes.release(entry)
+}
+
+function isRead(entry: HomeEntry): boolean {
+  return entry.abandonRecovery !== undefined
 }

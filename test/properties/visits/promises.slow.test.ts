@@ -35,9 +35,15 @@ async function restartingStore(visitPolicy) {
 }
 
 describe.each(Object.entries(policies))('with visits %s', (state, policy) => {
-  describe('keys', () => testKeys(onWorkers(oneNode, policy)))
-  describe('timers', () => testTimers(onWorkers(oneNode, policy)))
-  describe('keys on three nodes', () => testKeys(onWorkers(threeNodes, policy), isFull ? 3 : 17))
+  describe('keys', () => {
+    testKeys(onWorkers(oneNode, policy))
+  })
+  describe('timers', () => {
+    testTimers(onWorkers(oneNode, policy))
+  })
+  describe('keys on three nodes', () => {
+    testKeys(onWorkers(threeNodes, policy), isFull ? 3 : 17)
+  })
 
   test.each([
     ['a message or a transaction', compareChanges],

@@ -37,7 +37,7 @@ function handlers(add: (self: any, amount: number) => number) {
     tellLate(self, amount) {
       const all = self.entity(receipts, 'all')
       void (async () => {
-        for (let ticks = 0; ticks < 20; ticks++) await null
+        for (let ticks = 0; ticks < 20; ticks++) await Promise.resolve()
         all.tell('note', amount)
       })()
       return add(self, amount)

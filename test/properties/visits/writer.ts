@@ -31,7 +31,6 @@ if (first === undefined) {
   }
   await Promise.all(
     Array.from({ length: 32 }, async () => {
-      // oxlint-disable-next-line no-unmodified-loop-condition
       while (!isStopping) await add(next++).then(() => add(Math.max(0, next - 700)))
     }),
   )
