@@ -282,10 +282,10 @@ describe('identity', () => {
   test('a newer format is refused as journal-newer, of the folder and of a segment', async () => {
     const disk = await tenRecords()
     const newer = disk.clone()
-    newer.put(identityFile, said({ format: 9, shape: 'unknown' }))
+    newer.put(identityFile, said({ format: 10, shape: 'unknown' }))
     await expect(openLog(newer)).rejects.toMatchObject({
       code: 'journal-newer',
-      details: { version: 9, known: 8 },
+      details: { version: 10, known: 9 },
     })
     const bytes = Buffer.from(disk.contents(file(1)))
     bytes.writeUInt32LE(3, 8)
