@@ -2,6 +2,7 @@
 import { cpSync, globSync } from 'node:fs'
 import { isAbsolute, join, posix, relative, sep } from 'node:path'
 import { defineConfig } from 'rolldown'
+import manifest from './package.json' with { type: 'json' }
 import { startChunks } from './scripts/start-chunks.ts'
 import type { Plugin } from 'rolldown'
 
@@ -80,7 +81,13 @@ const assets: Plugin = {
 const versionCheck = '{ using Troupe_needs_Node_js_24_7_or_newer = null }'
 
 /** The entries that a program imports. The client also runs in browsers, and the command checks the version itself. */
-const libraryEntries = /^((actors|scenarios)\/[^/]+\/)?index\.js$/
+const libraryEntries = new Set(
+  Object.entries(manifest.exports).flatMap(([name, target]) =>
+    typeof target === 'object' && 'default' in target && !['./client', './react'].includes(name)
+      ? target.default
+      : [],
+  ),
+)
 
 /** Each thread keeps the source of its modules, with two bytes for every character if one character needs that. */
 const oneByteSources: Plugin = {
@@ -109,7 +116,7 @@ export default defineConfig({
   plugins: [places, lazyBuiltIns, assets, oneByteSources],
   output: {
     dir: 'dist',
-    postBanner: ({ fileName }) => (libraryEntries.test(fileName) ? versionCheck : ''),
+    postBanner: ({ fileName }) => (libraryEntries.has(`./dist/${fileName}`) ? versionCheck : ''),
     // The type declarations have the docstrings.
     comments: { jsdoc: false },
     codeSplitting: {
