@@ -53,7 +53,10 @@ import type { TaskBody } from './cell/observer.ts'
 import type { Cell } from './cell/cell.ts'
 import type { TimerMessage, TimerSchedule } from './handlers/actor-timer.ts'
 
-/** After the incarnation ends, every member but `ref`, `path`, `log` and `signal` throws `self-expired`. */
+/**
+ * After the incarnation ends, every member but `ref`, `path`, `log` and `signal` throws `self-expired`. After a passivation,
+ * whose time an app cannot know, only those members do that need the activation.
+ */
 export class ActorSelf implements Self {
   readonly #cell: Cell
 
@@ -107,7 +110,7 @@ export class ActorSelf implements Self {
   }
 
   get node(): NodeAccess {
-    return nodeAccessOf(alive(this, this.#cell).host)
+    return nodeAccessOf(aliveOrPassivated(this, this.#cell).host)
   }
 
   get resources(): object {
@@ -140,7 +143,7 @@ export class ActorSelf implements Self {
   }
 
   get metadata(): Metadata {
-    return currentMessage(alive(this, this.#cell))?.call?.metadata ?? noMetadata
+    return currentMessage(aliveOrPassivated(this, this.#cell))?.call?.metadata ?? noMetadata
   }
 
   get signal(): AbortSignal {
@@ -151,7 +154,7 @@ export class ActorSelf implements Self {
   }
 
   entity(definition: unknown, key: string): Ref<never> {
-    const { host } = alive(this, this.#cell)
+    const { host } = aliveOrPassivated(this, this.#cell)
     const path = entityPath(compiled(definition), key)
     servicesOf(host).registerEntity(compiled(definition), 'ref')
     noteEntityType(host, compiled(definition))
@@ -159,14 +162,14 @@ export class ActorSelf implements Self {
   }
 
   async query(definition: unknown, query: unknown = {}): Promise<never> {
-    const { host } = alive(this, this.#cell)
+    const { host } = aliveOrPassivated(this, this.#cell)
     servicesOf(host).registerEntity(compiled(definition), 'query')
     const request = { type: 'query', definition: compiled(definition).name, query } as const
     return (await withScope(host.tenancy?.scopeAt(this.path), () => callNode(host, request))) as never
   }
 
   lookup(definitionOrPath: unknown, path?: string): Ref<never> {
-    return lookupRef(alive(this, this.#cell).host, path ?? definitionOrPath) as Ref<never>
+    return lookupRef(aliveOrPassivated(this, this.#cell).host, path ?? definitionOrPath) as Ref<never>
   }
 
   move(to: MoveDestination): void {
@@ -235,11 +238,11 @@ export class ActorSelf implements Self {
   }
 
   now(): number {
-    return alive(this, this.#cell).host.clock.wall()
+    return aliveOrPassivated(this, this.#cell).host.clock.wall()
   }
 
   uuid(): string {
-    const cell = alive(this, this.#cell)
+    const cell = aliveOrPassivated(this, this.#cell)
     const message = currentMessage(cell)
     const open = cell.atomic?.isOpenFor(message) === true ? cell.atomic.open : undefined
     const { random } = cell.host
@@ -254,7 +257,7 @@ export class ActorSelf implements Self {
   }
 
   random(): number {
-    return alive(this, this.#cell).host.random.next()
+    return aliveOrPassivated(this, this.#cell).host.random.next()
   }
 
   spawn(definition: unknown, options?: string | SpawnOptions, ...args: unknown[]): Ref<never> {
@@ -462,6 +465,10 @@ function alive(self: Self, cell: Cell): Cell {
   throw expiredFault(cell)
 }
 
+function aliveOrPassivated(self: Self, cell: Cell): Cell {
+  return cell.self === self || cell.extrasIfAny?.passivatedSelf === self ? cell : alive(self, cell)
+}
+
 function writable(self: Self, cell: Cell, attempt: string): Cell {
   checkWritable(alive(self, cell), attempt)
   return cell
@@ -469,9 +476,13 @@ function writable(self: Self, cell: Cell, attempt: string): Cell {
 
 /** A late callback rarely catches this fault, which must not end the thread that other actors share. */
 function expiredFault(cell: Cell): Fault {
-  const fault = new Fault('self-expired', 'Cannot use self: its actor has stopped, restarted or moved', {
-    hint: 'Use self.task or self.after for work that outlasts a handler.',
-  })
+  const fault = new Fault(
+    'self-expired',
+    'Cannot use self: its actor has stopped, restarted, moved or passivated',
+    {
+      hint: 'Use self.task or self.after for work that outlasts a handler.',
+    },
+  )
   const line = { level: 'warn', message: 'A callback used self after its incarnation ended', details: fault }
   cell.host.services?.tolerate(fault, () => cell.host.events.emit('log', cell, line))
   return fault

@@ -118,6 +118,8 @@ export class CellExtras {
   /** Set for a running durable actor. */
   durable: DurableContext | undefined = undefined
   visit: VisitHold | undefined = undefined
+  /** The last incarnation that has ended by passivation. */
+  passivatedSelf: Self | undefined = undefined
   work: Work | undefined = undefined
   /** The open resources, by name. */
   resources: Record<string, unknown> | undefined = undefined

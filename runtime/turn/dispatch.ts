@@ -123,7 +123,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'taken' | 'droppe
   const call = new IncomingCall(cell, message, origin)
   const handler =
     cell.definition.isAtomic && window === undefined ? cell.behaviour.handlers.get(name) : undefined
-  if (handler === undefined || handler.isAsync || handler.isReadOnly) call.track()
+  if (handler === undefined || handler.mayWait || handler.isReadOnly) call.track()
   return new CallEnvelope(
     { to: cell, name, payload, from, origin: call, isFromPeer },
     {

@@ -73,7 +73,8 @@ export class Passivator {
   }
 
   #end(activation: Activation): void {
-    activation.cell.extrasIfAny?.durable?.room?.willPassivate()
+    activation.cell.extras.passivatedSelf = activation.cell.self
+    activation.cell.extras.durable?.room?.willPassivate()
     halt(activation.cell, STOPPED, (exit) => {
       this.#untrack(activation)
       halted(activation, exit)

@@ -241,3 +241,23 @@ test.each([
   await run.node.settle()
   expect(run.stateOf('till/a')).toBe('settled')
 })
+
+test.each([
+  ['no options', undefined],
+  ['retry', { retry: true }],
+  ['a key', { idempotencyKey: 'k' }],
+  ['metadata', { metadata: { caller: 'ada' } }],
+  ['a signal', { signal: new AbortController().signal }],
+  [
+    "a client's options",
+    { signal: new AbortController().signal, isExternal: true, convertReply: (reply) => reply },
+  ],
+])('an entity leaves after a change and after a read with %s', async (_, options: any) => {
+  await using run = await start()
+  for (const name of ['add', 'sum']) {
+    expect(
+      await run.node.entity(till, 'a').ask(name, 1, name === 'sum' ? { signal: options?.signal } : options),
+    ).toBe(1)
+    expect(run.stateOf('till/a'), name).toBe(undefined)
+  }
+})

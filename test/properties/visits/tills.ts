@@ -35,11 +35,12 @@ function handlers(add: (self: any, amount: number) => number) {
     },
     /** The tell comes from code that the handler leaves behind. */
     tellLate(self, amount) {
-      const all = self.entity(receipts, 'all')
       void (async () => {
         for (let ticks = 0; ticks < 20; ticks++) await Promise.resolve()
-        all.tell('note', amount)
-      })()
+        void [self.now(), self.uuid(), self.random(), self.metadata, self.node]
+        self.entity(receipts, 'all').tell('note', amount)
+        // After a restart, `self` has expired.
+      })().catch(() => {})
       return add(self, amount)
     },
     soon(self, amount) {

@@ -5,9 +5,9 @@ import { text } from 'node:stream/consumers'
 import { startNode } from 'troupe'
 import { ledger, till } from './tills.ts'
 
-const [data, first] = process.argv.slice(2)
+const [storage, first] = process.argv.slice(2)
 const node: any = await startNode({
-  data,
+  ...JSON.parse(storage!),
   threads: 1,
   load: [new URL('tills.ts', import.meta.url).href],
   log: false,

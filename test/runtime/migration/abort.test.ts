@@ -289,7 +289,7 @@ test('a discarded subtree leaves no timers or names, and its self expires', asyn
   for (let i = 0; i < 4; i++) ref.tell('note', i)
   const waits = ref.offer('note', 4)
   await carrier.move('ada')
-  expect(() => self?.state).toThrow('its actor has stopped, restarted or moved')
+  expect(() => self?.state).toThrow('its actor has stopped, restarted, moved or passivated')
   expect(carrier.a.runtime.host.timers.count).toBe(0)
   expect([old.waiting, old.state, carrier.a.runtime.guardian.childCount]).toEqual([0, undefined, 0])
   carrier.b.operator.resume(carrier.cell('ada'))

@@ -27,7 +27,7 @@ export function eventView(
     at: wallText(local, atMs),
     kind,
     path: subject.path,
-    text: textOf(detail),
+    text: kind === 'passivated' ? '' : textOf(detail),
     detail: detailOf(local, detail),
   }
 }

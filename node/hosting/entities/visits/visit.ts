@@ -214,5 +214,6 @@ function hasNoInbox(cell: Cell): boolean {
 function passivate(cell: Cell, durable: DurableContext): void {
   durable.snapshot(snapshotOnSleepMin)
   invariant(canHaltSynchronously(cell), 'A visited entity had work left')
+  cell.extras.passivatedSelf = cell.self
   halt(cell, STOPPED, () => finish(cell, SUPERSEDED, 'passivated'))
 }

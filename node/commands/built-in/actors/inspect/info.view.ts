@@ -69,5 +69,5 @@ function journalText({ journal }: Info): string {
 function entityText({ entity }: Info): string {
   if (entity === null) return ''
   const kept = entity.keptAwakeBy === null ? '' : `; kept active by ${entity.keptAwakeBy}`
-  return `passivates when idle for ${timeText(entity.idleMs)}${kept}`
+  return `passivates when idle for at most ${timeText(entity.idleMs)}${kept}`
 }
