@@ -207,12 +207,16 @@ class Simulation implements Arena {
 
   async close(): Promise<Outcome> {
     const { cluster, recorder } = this
+    const shutdownAt = recorder.log.length
     await cluster[Symbol.asyncDispose]().catch((error: unknown) =>
       this.flaw(`shutdown failed: ${String(error)}`),
     )
     for (const thrown of cluster.thrown)
       this.flaw(`thrown: ${String((thrown as Error | undefined)?.stack ?? thrown)}`)
-    const judgements = judgeRun(recorder.log, { askTickMs, blackoutMsMax: this.#blackoutMsMax })
+    // A run that has thrown has no `quiet` line, without which its shutdown would look like the removal of healthy nodes.
+    const isWhole = recorder.log.some(({ type }) => type === 'quiet')
+    const judged = recorder.log.filter(({ type }, index) => isWhole || index < shutdownAt || type !== 'view')
+    const judgements = judgeRun(judged, { askTickMs, blackoutMsMax: this.#blackoutMsMax })
     for (const { checker, verdict } of judgements)
       if (verdict.holds === false) this.brokenGuarantee(`${checker}: ${verdict.reason}`)
     const { turns, digest } = cluster.clock

@@ -85,5 +85,7 @@ test('the last message with a missing id may be one to another entity', async ()
 test('names a reliable message to a type that the app does not list', async () => {
   const { report, accused } = await reportOf('unlisted', hasAll)
   expect(accused, report).toEqual([lineOf('unlisted')])
-  expect(report).toContain('"entities" list "cleaner"')
+  expect(report).toContain('"cleaner": no app lists that type')
+  // The setup has thrown, and the shutdown that follows is no false removal.
+  expect(report).not.toContain("Troupe's own guarantees")
 })

@@ -418,6 +418,7 @@ function actorKindOf(definition: ActorDefinition): Handled['actor'] {
     isWorkflow(definition) ||
     queueLimits.has(definition) ||
     definition.name.startsWith('$') ||
+    definition.name.startsWith('troupe.') ||
     definition.name === 'room-edge'
   if (isBuiltIn || (definition.pool ?? definition.childList) !== undefined) return 'built-in'
   if (definition.isAtomic) return 'entity'
