@@ -88,6 +88,7 @@ export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> 
   // Disposing the cluster rejects all pending requests.
   signal.addEventListener('abort', () => void cluster[Symbol.asyncDispose]())
   try {
+    signal.throwIfAborted()
     const outcome = await new ChaosRun(options, cluster).run()
     if (!signal.aborted) return outcome
   } catch (error) {

@@ -186,7 +186,7 @@ export class ChaosCluster implements AsyncDisposable {
   async audit(ms: number): Promise<readonly string[]> {
     const untilMs = machineMs() + ms
     let found = await this.#readLedgers()
-    while (!(found.length === this.ledgers.length && allDelivered(found)) && machineMs() < untilMs) {
+    while (!(found.length === this.ledgers.length && allDelivered(found)) && this.#mayWait(untilMs)) {
       await this.waiter.sleep(500)
       found = await this.#readLedgers()
     }
@@ -217,7 +217,7 @@ export class ChaosCluster implements AsyncDisposable {
   async converge(sinceMs: number, ms: number): Promise<Convergence> {
     const untilMs = machineMs() + ms
     let lacks = this.lacks(sinceMs)
-    while (lacks.length > 0 && machineMs() < untilMs) {
+    while (lacks.length > 0 && this.#mayWait(untilMs)) {
       await this.waiter.sleep(Math.min(convergencePollMs, untilMs - machineMs()))
       lacks = this.lacks(sinceMs)
     }
@@ -233,7 +233,9 @@ export class ChaosCluster implements AsyncDisposable {
     return counts.toSorted(([, a = []], [, b = []]) => b.length - a.length)[0]?.[0]
   }
 
+  /** Also ends every wait, and refuses to start further nodes. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.waiter.close()
     for (const member of this.running.values()) {
       member.signal('SIGCONT')
       await member.kill()
@@ -242,6 +244,10 @@ export class ChaosCluster implements AsyncDisposable {
 
   listenAddress(host: number): string {
     return `/ip4/${this.testbed.address(host)}/tcp/${this.testbed.port(host)}`
+  }
+
+  #mayWait(untilMs: number): boolean {
+    return !this.waiter.isClosed && machineMs() < untilMs
   }
 
   #drive(): MemberRequest {
@@ -260,6 +266,7 @@ export class ChaosCluster implements AsyncDisposable {
 
   async #begin(host: number, sketch: MemberConfig): Promise<MemberProcess> {
     const { name } = sketch
+    if (this.waiter.isClosed) throw new Error(`${name} cannot start, because the run has ended`)
     const life = `${name}.${this.#processes.filter((one) => one.name === name).length + 1}`
     const member = new MemberProcess(this.testbed, host, { ...sketch, life }, this.waiter.notify)
     this.running.set(name, member)

@@ -4,6 +4,11 @@ import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 export class ConditionWaiter {
   readonly #waits = new Set<() => void>()
   readonly #clock = new SystemClock()
+  #isClosed = false
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
 
   /** Re-evaluates all pending conditions. */
   readonly notify = (): void => {
@@ -13,6 +18,7 @@ export class ConditionWaiter {
   /** @returns false on timeout */
   async until(condition: () => boolean, ms: number): Promise<boolean> {
     if (condition()) return true
+    if (this.#isClosed) return false
     return await new Promise((resolve) => {
       const done = (is: boolean): void => {
         alarm.cancel()
@@ -20,7 +26,8 @@ export class ConditionWaiter {
         resolve(is)
       }
       const check = (): void => {
-        if (condition()) done(true)
+        const holds = condition()
+        if (holds || this.#isClosed) done(holds)
       }
       const alarm = this.#clock.alarm(this.#clock.now() + ms, () => done(condition()))
       this.#waits.add(check)
@@ -29,5 +36,11 @@ export class ConditionWaiter {
 
   async sleep(ms: number): Promise<void> {
     await this.until(() => false, ms)
+  }
+
+  /** Each wait times out at once from now on. */
+  close(): void {
+    this.#isClosed = true
+    this.notify()
   }
 }
