@@ -128,7 +128,12 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
       }
     },
   })
-  return { ...command, inputSchema: input, isRead: true } as never
+  return {
+    ...command,
+    inputSchema: input,
+    isRead: true,
+    mentionsCaller: /\bcaller\b/.test(String(run)),
+  } as never
 }
 
 const asker = Symbol('asker')

@@ -141,13 +141,13 @@ export function* closedByDefault(app: App, apps: readonly App[]): Generator<Type
   }
 }
 
-/** Only a run shows which types a read uses, so this lists each read that could be refused. */
+/** Only a run shows which types a read uses, so this lists each read whose code does not mention the caller. */
 function* undeclaredReads(app: App, apps: readonly App[]): Generator<TypeProblem> {
   const rules = apps.flatMap((one) => one.rules)
   const tenantRoles = new Set(apps.flatMap(({ spec }) => Object.keys(spec.tenants?.roles ?? {})))
   const reads = (app.spec.commands ?? []).filter(
-    ({ isRead, isForEverybody, role }) =>
-      isRead === true && isForEverybody !== true && !tenantRoles.has(role),
+    ({ isRead, isForEverybody, mentionsCaller, role }) =>
+      isRead === true && isForEverybody !== true && mentionsCaller !== true && !tenantRoles.has(role),
   )
   for (const { definition } of app.entities) {
     const names = reads.flatMap(({ name, role }) =>

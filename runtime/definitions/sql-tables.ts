@@ -79,10 +79,10 @@ export function isListKind(kind: ColumnKind): kind is readonly [ColumnKind] {
 }
 
 /** As it is written in `columns`. */
-export function kindText(kind: ColumnKind, quote: string = ''): string {
-  if (typeof kind === 'string') return `${quote}${kind}${quote}`
-  if (isListKind(kind)) return `[${kindText(kind[0], quote)}]`
-  const fields = Object.entries(kind).map(([field, inner]) => `${field}: ${kindText(inner, quote)}`)
+export function kindText(kind: ColumnKind): string {
+  if (typeof kind === 'string') return kind
+  if (isListKind(kind)) return `[${kindText(kind[0])}]`
+  const fields = Object.entries(kind).map(([field, inner]) => `${field}: ${kindText(inner)}`)
   return `{ ${fields.join(', ')} }`
 }
 

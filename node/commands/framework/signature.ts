@@ -47,6 +47,8 @@ export interface CommandMetadata {
   readonly isRead?: boolean
   /** See `ReadSpec`. */
   readonly isForEverybody?: boolean
+  /** Whether a read's own code mentions `caller`. @internal */
+  readonly mentionsCaller?: boolean
 }
 
 /** Metadata and the parameters for input `I`. */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { defineApp, defineCommand, defineEntity, defineRead, param } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { z } from 'zod'
+import { closedByDefault } from '../../../node/apps/closed-check.ts'
 
 const patient = defineEntity('patient', {
   state: () => ({ clinic: '' }),
@@ -80,6 +81,23 @@ test('a wrapper that spreads the context does not count as looking at the caller
   await node.entity(patient, 'a').ask('ping')
   expect(await node.apps.call('careful')).toEqual([])
   await expect(node.apps.call('forgetful')).rejects.toMatchObject({ code: 'read-unscoped' })
+})
+
+test('the check of a release lists only the reads that do not mention the caller', () => {
+  const commands = [
+    defineRead({ name: 'forgetful', role: 'user', run: (_, { query }) => query(patient) }),
+    defineRead({ name: 'careful', role: 'user', run: (_, { caller }) => caller.id }),
+    defineRead({ name: 'filtering', role: 'user', run: (_, context) => context.caller.id }),
+  ]
+  const app = defineApp({
+    name: 'clinic',
+    entities: [patient],
+    commands,
+    access: { patient: byQuery },
+  } as any)
+  expect([...closedByDefault(app, [app])].map(({ problem }) => problem.split(': ')[1])).toEqual([
+    '"forgetful"',
+  ])
 })
 
 test("a read's result goes through its schema", async () => {

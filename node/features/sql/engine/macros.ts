@@ -12,7 +12,7 @@ const folded = Object.entries(foldedLetters).reduce(
 
 /** A tagged value inside JSON. A JSON string cannot contain this, since it escapes its quotes. */
 export const tagPattern: string = String.raw`\{"\$(?:date|bigint|number)":("[^"]*"|-?\d+)\}`
-const untagged = String.raw`replace(regexp_replace(json::VARCHAR, '${tagPattern}', '\1', 'g'), '{"$undefined":true}', 'null')`
+const untagged = String.raw`replace(regexp_replace(json::JSON::VARCHAR, '${tagPattern}', '\1', 'g'), '{"$undefined":true}', 'null')`
 
 export const macros: readonly string[] = [
   `fold(text) AS CASE WHEN strlen(text) = length(text) THEN lower(text)

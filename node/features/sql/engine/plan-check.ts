@@ -4,7 +4,7 @@
 // the type of each expression, also through aliases and subqueries, so the check walks that plan. It lists what may
 // be done with JSON, and refuses everything else.
 import { tagPattern } from './macros.ts'
-import { EngineError } from './protocol.ts'
+import { EngineError, unknownKind } from './protocol.ts'
 import type { ColumnAdvice } from './protocol.ts'
 
 export type PlanNode = Readonly<Record<string, unknown>>
@@ -26,6 +26,8 @@ const passing = new Set(
 )
 /** These pass on their first argument, and compare the second. */
 const choosing = /^(arg_?(min|max)(_null)?|(min|max)_by)$/
+/** As JSON, a date has DuckDB's text, and neither its tag nor its ISO form. */
+const followingPaths = /^(json_(extract.*|value|exists|contains|transform.*)|->>?)$/
 const nullTests = new Set(['operator_is_null', 'operator_is_not_null', 'operator_coalesce', 'count'])
 const orderings = new Set(['orders', 'arg_orders'])
 const groupings = new Set(['groups', 'partitions', 'distinct_targets', 'key_targets'])
@@ -91,6 +93,12 @@ export function checkPlan(plan: unknown, casts: WrittenCasts, advice: readonly C
         `Write floor(a / b)${lines.length === 0 ? '' : `, or declare a whole number: ${lines.slice(0, 3).join(', or ')}`}.`,
       )
     }
+    if (followingPaths.test(name) && nodesIn(operands[0]).some(isDateAsJson))
+      throw new EngineError(
+        'invalid',
+        'it reads a date, or a list or object with one, as JSON',
+        'A declared column is no JSON. Use it directly, as in paid_at, address.city or tags[1].',
+      )
     for (const [at, operand] of operands.entries()) {
       if (!isJson(operand)) continue
       if (name === 'json_value') refuse('calls json_value on', operand)
@@ -124,7 +132,10 @@ export function checkPlan(plan: unknown, casts: WrittenCasts, advice: readonly C
 
 export function jsonHint(advice: readonly ColumnAdvice[]): string {
   const lines = advice.flatMap(({ kind, line }) => (kind === 'json' ? line : [])).slice(0, 3)
-  const declare = `Declare the kind of its values, as in ${lines.join(', or ')}. Otherwise, cast`
+  const kinds = lines.some((line) => line.includes(unknownKind))
+    ? ` ${unknownKind} is 'string', 'number', 'integer', 'boolean', 'bigint' or 'date'.`
+    : ''
+  const declare = `Declare the kind of its values, as in ${lines.join(', or ')}.${kinds} Otherwise, cast`
   return `${lines.length === 0 ? 'Cast' : declare} the value, as in x::double, or take its text with x ->> '$'.`
 }
 
@@ -164,6 +175,11 @@ function typeOf(node: PlanNode): PlanNode {
 function isJson(node: unknown): node is PlanNode {
   if (typeof node !== 'object' || node === null) return false
   return nodesIn(typeOf(node as PlanNode)).some((part) => part['alias'] === 'JSON')
+}
+
+function isDateAsJson(node: PlanNode): boolean {
+  if (node['type'] !== 'OPERATOR_CAST' || !isJson(node)) return false
+  return nodesIn(typeOf(operandsOf(node)[0] ?? {})).some(({ id }) => String(id).startsWith('TIMESTAMP'))
 }
 
 /** A JSON function, or the part of Troupe's `->>` that removes the tags. */

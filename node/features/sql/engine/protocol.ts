@@ -13,6 +13,9 @@ export interface ColumnAdvice {
   readonly line: string
 }
 
+/** Stands in a line of advice where a field's default does not show its kind. */
+export const unknownKind = 'KIND'
+
 export interface TableColumns {
   readonly name: string
   readonly columns: readonly Column[]

@@ -293,8 +293,39 @@ test('an undeclared value can be selected, tested for null, cast and passed to J
     'select 1 from thing group by bid',
   ])
     await expect(node.select(text)).rejects.toMatchObject({
-      hint: expect.stringContaining(`columns: { bid: 'string' } in "thing"`),
+      hint: expect.stringContaining(`columns: { bid: KIND } in "thing". KIND is 'string', 'number'`),
     })
+})
+
+test('a path gives the same text after its field is declared, or is refused', async () => {
+  const paths = [
+    "@ ->> '$'",
+    '@ ->> 0',
+    "@ ->> 'score'",
+    "json_extract_string(@, '$.home.zip')",
+    "@ ->> '$.tags[0]'",
+  ]
+  const tagged = ["@ ->> '/$date'", "(@ -> '/score/$date') ->> '$'", "json_exists(@, '/$date')"]
+  const r = dice(seed)
+  const fields = (['optional', 'nested', 'deep', 'list', 'nested list'] as Shape[]).flatMap((shape) =>
+    (['string', 'integer', 'boolean', 'date'] as Kind[]).map((kind) => fieldOf(r, shape, kind, true)),
+  )
+  const byName = (valueOf: (field: (typeof fields)[number]) => unknown) =>
+    Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))
+  const state = () => structuredClone(byName(({ initial }) => initial))
+  const one = (kind: Kind) => pools[kind][0]
+  const states = {
+    a: byName(({ stored, shape, kind }) => stored(shapes[shape].isList ? [one(kind)] : one(kind))),
+  }
+  await using before = await nodeWith({ state, columns: {} }, states)
+  await using after = await nodeWith({ state, columns: byName(({ column }) => column) }, states)
+  for (const { name, shape, kind } of fields)
+    for (const path of kind === 'date' ? [...paths, ...tagged] : paths) {
+      const text = `select ${path.replaceAll('@', name)} as v from thing`
+      const isRefused = kind === 'date' || (kind === 'string' && shape === 'optional')
+      const answer = await after.select(text).catch((error) => error.code)
+      expect([text, answer]).toEqual([text, isRefused ? 'query-invalid' : await before.select(text)])
+    }
 })
 
 test('an empty bound list works for every kind', async () => {
