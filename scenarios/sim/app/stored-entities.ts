@@ -44,7 +44,9 @@ export function readStored({ path, key, definition, journal, codec }: StoredEnti
 }
 
 /** What the entity's handlers see. */
-export async function readLive({ node, path }: StoredEntity): Promise<unknown> {
+export async function readLive(entity: StoredEntity): Promise<unknown> {
+  const { node, path } = entity
   await refAt(node.runtime.host, path).ask(pingName, undefined, { retry: true })
-  return node.runtime.cellAt(path)?.state
+  // It may have passivated since its answer.
+  return node.runtime.cellAt(path)?.state ?? (await readStored(entity)).state
 }

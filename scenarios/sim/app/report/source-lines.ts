@@ -9,10 +9,11 @@ const quotedWidth = 160
 /** By their names in a report. Only these are quoted, because a payload can look like the name of any file. */
 const namedFiles = new Map<string, string>()
 
-/** In the built package most of this code is in `shared`. */
-const ownFolders = 'runtime supervisors transports node actors shared scenarios/sim scenarios/testing'
-  .split(' ')
-  .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
+/** In the built package most of this code is in the two folders `shared`. */
+const ownFolders =
+  'runtime supervisors transports node actors shared scenarios/shared scenarios/sim scenarios/testing'
+    .split(' ')
+    .map((folder) => fileURLToPath(new URL(`../../../../${folder}/`, import.meta.url)))
 
 export function isTroupes(file: string): boolean {
   return ownFolders.some((folder) => file.startsWith(folder))

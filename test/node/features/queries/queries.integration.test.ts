@@ -60,6 +60,7 @@ test('an index reads the journal only where its own type has records', async () 
   vi.spyOn(durability!.indexer!, 'update').mockReturnValue()
   // The same holds once the records are no longer in memory.
   vi.spyOn(durability!.journal, 'recent').mockReturnValue(undefined)
+  vi.spyOn(durability!.journal, 'takeRecent').mockReturnValue(undefined)
   const feed = vi.spyOn(durability!.journal, 'feed')
   const [model, other] = [new QueryModel(item, 3), counter()]
   for (let count = 1; count <= 3; count++) {
