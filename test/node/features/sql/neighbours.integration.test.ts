@@ -10,6 +10,7 @@ import { openEngine } from '../../../../node/features/sql/engine/open-engine.ts'
 import { StatementTurns } from '../../../../node/features/sql/engine/statement-turns.ts'
 import { sqlCallerStatementsMax } from '../../../../node/features/sql/sql-limits.ts'
 import { TypeCopy } from '../../../../node/features/sql/type-copy.ts'
+import { noTenant } from '../../../../runtime/cell/tenants/scope.ts'
 import { compiled } from '../../../../runtime/definitions/definition.ts'
 
 const state = () => ({ n: 0, text: '', due: new Date(0) })
@@ -171,6 +172,7 @@ test('a statement that waits for a slot sees the tables as they were when it was
       tables: ['t'],
       rowsMax: 9,
       asker: { kind: 'operator' },
+      scope: noTenant,
       limits: { waitMs: 60_000, runMs: 60_000 },
     })
   await send('define', [{ name: 't', columns: [['_key', 'string']], advice: [] }])
