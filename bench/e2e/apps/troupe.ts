@@ -49,7 +49,7 @@ export const app = defineApp({
   commands: [run, smallBank],
   roles: { customer: { summary: 'has accounts' } },
   access: {
-    account: { ...rule, allows: ({ caller }) => caller.id === 'ada' },
+    account: { ...rule, allows: ({ caller }) => caller.attributes?.['name'] === 'ada' },
     indexed: { ...rule, query: true },
   },
 })
