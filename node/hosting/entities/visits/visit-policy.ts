@@ -1,28 +1,27 @@
 // Decides which asks are visits. docs/internals/write-path.md explains what a visit is.
+import { BloomFilter } from '../../../../runtime/base/bloom-filter.ts'
 import { textHash } from '../../../../runtime/cluster/placement/text-hash.ts'
 import { accessCheckIn, callName, messageName } from '../../../../runtime/protocol/call-message.ts'
 import { importName, onceName } from '../../../../runtime/protocol/system-messages.ts'
+import { idleMsDefault } from '../entity-options.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { Message } from '../../../../runtime/protocol/call-message.ts'
 import type { EntityType } from '../entity-types.ts'
 
-/** Counts for one minute. No result depends on them. */
+/** No result depends on it. */
 export interface VisitPolicy {
-  /** A node activates this many entities before it visits any, so a quiet node keeps what it has used. */
+  /** In each minute, a node activates this many entities before it visits any, so a quiet node keeps what it has used. */
   readonly activationsFirst: number
-  /** After this many visits, the next ask activates the entity. */
+  /** After this many visits in quick succession, the next ask activates the entity. */
   readonly visitsMax: number
 }
 
 /** The default. Tests can change it for every node in their process. */
-export const visitPolicy: VisitPolicy = { activationsFirst: 256, visitsMax: 4 }
+export const visitPolicy: VisitPolicy = { activationsFirst: 256, visitsMax: 2 }
 export const alwaysVisit: VisitPolicy = { activationsFirst: 0, visitsMax: Infinity }
 export const neverVisit: VisitPolicy = { activationsFirst: Infinity, visitsMax: 0 }
 
-const countedMs = 60_000
-const slots = 65_536
-/** The last bits of a slot count the visits, and the others are those of the path's hash. */
-const countMask = 0xff
+const periodMs = idleMsDefault
 
 /** Whether an activation or a passivation does more than load or drop the state. A workflow's start resumes its run. */
 export function hasStartOrStopCode({ isRoom, resources, spec }: ActorDefinition): boolean {
@@ -39,9 +38,15 @@ export function suitsVisit({ definition, rules }: EntityType, message: Message):
   return definition.on.handlers.has(name) || name === onceName || name === importName
 }
 
+/**
+ * Remembers each visit for one to two periods. It never forgets one earlier, because an entity whose asks come less than
+ * `idleMs` apart would then be loaded for every one of them.
+ */
 export class VisitCounter {
   readonly #policy: VisitPolicy
-  #counts: Int32Array | undefined = undefined
+  /** Each has an entry for a path and the number of its visit. */
+  #current = new BloomFilter()
+  #previous = new BloomFilter()
   #activations = 0
   #endMs = -Infinity
 
@@ -51,19 +56,31 @@ export class VisitCounter {
 
   /** Counts an ask of an inactive entity, and returns whether it is to be a visit. */
   admits(path: string, nowMs: number): boolean {
-    if (nowMs >= this.#endMs) {
-      this.#counts?.fill(0)
-      this.#activations = 0
-      this.#endMs = nowMs + countedMs
-    }
-    if (this.#activations++ < this.#policy.activationsFirst) return false
-    const counts = (this.#counts ??= new Int32Array(slots))
+    if (nowMs >= this.#endMs) this.#beginPeriod(nowMs)
+    const { activationsFirst, visitsMax } = this.#policy
+    if (this.#activations++ < activationsFirst) return false
+    if (visitsMax === Infinity) return true
     const hash = textHash(path)
-    const slot = (hash >>> 8) & (slots - 1)
-    const known = counts[slot] ?? 0
-    const count = ((known ^ hash) & ~countMask) === 0 ? known & countMask : 0
-    if (count >= this.#policy.visitsMax) return false
-    counts[slot] = (hash & ~countMask) | Math.min(count + 1, countMask)
+    let visits = visitsMax
+    while (visits > 0 && this.#lacks(hash, visits)) visits--
+    if (visits === visitsMax) return false
+    this.#current.add(hash + visits + 1, secondHash(hash))
     return true
   }
+
+  #beginPeriod(nowMs: number): void {
+    this.#previous = nowMs < this.#endMs + periodMs ? this.#current : new BloomFilter()
+    this.#current = new BloomFilter()
+    this.#activations = 0
+    this.#endMs = nowMs + periodMs
+  }
+
+  #lacks(hash: number, visit: number): boolean {
+    const second = secondHash(hash)
+    return this.#current.lacks(hash + visit, second) && this.#previous.lacks(hash + visit, second)
+  }
+}
+
+function secondHash(hash: number): number {
+  return Math.imul(hash ^ (hash >>> 16), 0x9e_37_79_b1) >>> 8
 }
