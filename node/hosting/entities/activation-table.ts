@@ -116,7 +116,7 @@ export class ActivationTable implements ActiveEntities {
       if (reason === 'busy' || reason === 'mail' || reason === 'unsaved' || reason === 'fresh')
         this.#newcomers.add(activation, nowMs)
       else if (reason === undefined && activation.cell.extrasIfAny?.durable !== undefined) {
-        this.#newcomers.noteLeft(activation)
+        this.#newcomers.noteLeft(activation, nowMs)
         // It has had activity since its admission, which would cancel the passivation after a last write.
         this.#touch(activation, nowMs)
         void this.#passivateIdle(activation)
@@ -156,6 +156,11 @@ export class ActivationTable implements ActiveEntities {
   noteNewcomer(cell: Cell): void {
     const activation = this.#byCell.get(cell)
     if (activation !== undefined) this.#addNewcomer(activation, this.#host.clock.now())
+  }
+
+  /** Call when a visit has ended with the entity's passivation. */
+  noteVisit(path: string): void {
+    this.#newcomers.noteVisit(path, this.#host.clock.now())
   }
 
   cells(): Iterable<Cell> {

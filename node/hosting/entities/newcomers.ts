@@ -20,13 +20,14 @@ export class Newcomers {
   /** The oldest first. The first use of those in `#settled` is over. */
   readonly #settled = new Map<Activation, Newcomer>()
   readonly #recent = new Map<Activation, Newcomer>()
-  #left: Int32Array | undefined = undefined
+  #left: { readonly hashes: Int32Array; readonly firstUseEndsMs: Float64Array } | undefined = undefined
 
-  /** An entity that has left before is no newcomer, and stays for its `idleMs`. */
+  /** An entity that returns after its first use is no newcomer, and stays for its `idleMs`. */
   add(activation: Activation, nowMs: number): void {
     const hash = hashOf(activation.cell.path)
-    if (this.#left?.[hash & (leftSlots - 1)] !== hash)
-      this.#recent.set(activation, { activation, sinceMs: nowMs })
+    const slot = hash & (leftSlots - 1)
+    const hasReturned = this.#left?.hashes[slot] === hash && nowMs >= (this.#left.firstUseEndsMs[slot] ?? 0)
+    if (!hasReturned) this.#recent.set(activation, { activation, sinceMs: nowMs })
   }
 
   delete(activation: Activation): void {
@@ -60,9 +61,25 @@ export class Newcomers {
     }
   }
 
-  noteLeft({ cell }: Activation): void {
-    const hash = hashOf(cell.path)
-    ;(this.#left ??= new Int32Array(leftSlots))[hash & (leftSlots - 1)] = hash
+  noteLeft({ cell }: Activation, nowMs: number): void {
+    this.#note(cell.path, nowMs)
+  }
+
+  /** A visit leaves at once, so the next messages may still belong to the first use. */
+  noteVisit(path: string, nowMs: number): void {
+    this.#note(path, nowMs + firstUseMs)
+  }
+
+  #note(path: string, firstUseEndMs: number): void {
+    const hash = hashOf(path)
+    const slot = hash & (leftSlots - 1)
+    const { hashes, firstUseEndsMs } = (this.#left ??= {
+      hashes: new Int32Array(leftSlots),
+      firstUseEndsMs: new Float64Array(leftSlots),
+    })
+    const knownMs = hashes[slot] === hash ? (firstUseEndsMs[slot] ?? 0) : Infinity
+    hashes[slot] = hash
+    firstUseEndsMs[slot] = Math.min(knownMs, firstUseEndMs)
   }
 }
 

@@ -215,7 +215,7 @@ test('by default a node visits once it has activated many entities, and activate
     expect(await node.entity(ledger, 'often').ask('add', 1)).toBe(sum)
     residents.push(register.resident - 256)
   }
-  expect(residents).toEqual([0, 0, 0, 0, 1])
+  expect(residents).toEqual([0, 0, 1, 1, 1])
 })
 
 test.each([

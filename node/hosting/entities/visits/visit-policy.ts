@@ -14,12 +14,18 @@ export interface VisitPolicy {
   readonly activationsFirst: number
   /** After this many visits in quick succession, the next ask activates the entity. */
   readonly visitsMax: number
+  /** The same in a cluster, where loading an entity is most of a visit's cost. */
+  readonly visitsMaxInCluster: number
 }
 
 /** The default. Tests can change it for every node in their process. */
-export const visitPolicy: VisitPolicy = { activationsFirst: 256, visitsMax: 2 }
-export const alwaysVisit: VisitPolicy = { activationsFirst: 0, visitsMax: Infinity }
-export const neverVisit: VisitPolicy = { activationsFirst: Infinity, visitsMax: 0 }
+export const visitPolicy: VisitPolicy = { activationsFirst: 256, visitsMax: 2, visitsMaxInCluster: 1 }
+export const alwaysVisit: VisitPolicy = {
+  activationsFirst: 0,
+  visitsMax: Infinity,
+  visitsMaxInCluster: Infinity,
+}
+export const neverVisit: VisitPolicy = { activationsFirst: Infinity, visitsMax: 0, visitsMaxInCluster: 0 }
 
 const periodMs = idleMsDefault
 
@@ -55,10 +61,10 @@ export class VisitCounter {
   }
 
   /** Counts an ask of an inactive entity, and returns whether it is to be a visit. */
-  admits(path: string, nowMs: number): boolean {
+  admits(path: string, nowMs: number, isInCluster: boolean = false): boolean {
     if (nowMs >= this.#endMs) this.#beginPeriod(nowMs)
-    const { activationsFirst, visitsMax } = this.#policy
-    if (this.#activations++ < activationsFirst) return false
+    if (this.#activations++ < this.#policy.activationsFirst) return false
+    const visitsMax = isInCluster ? this.#policy.visitsMaxInCluster : this.#policy.visitsMax
     if (visitsMax === Infinity) return true
     const hash = textHash(path)
     let visits = visitsMax

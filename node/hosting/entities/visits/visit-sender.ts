@@ -32,7 +32,8 @@ export class VisitSender implements Visitor {
     const kind = directory.homes.get(path) === undefined ? register.find(path) : undefined
     if (journal === undefined || kind === undefined || !suitsVisit(kind, ask)) return
     if (directory.clusterDirectory?.keeps(path) === false) return
-    if (!this.#counter.admits(path, endpoint.runtime.host.scheduler.recordMs)) return
+    const isInCluster = directory.clusterDirectory !== undefined
+    if (!this.#counter.admits(path, endpoint.runtime.host.scheduler.recordMs, isInCluster)) return
     const entry = directory.reserve(path)
     if (entry === undefined) return
     prepareStart(this.#deps, entry, (start) => {

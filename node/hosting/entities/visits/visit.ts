@@ -127,7 +127,7 @@ export class Visit extends RemoteOrigin implements VisitHold {
       this.#phase = 'over'
       cell.extras.visit = undefined
       // The caller's next message would otherwise go to a cell that is leaving.
-      passivate(cell, durable)
+      this.#passivate(durable)
       super.settle(this.#answer?.reply)
     }
     return undefined
@@ -182,7 +182,7 @@ export class Visit extends RemoteOrigin implements VisitHold {
     this.#phase = 'leaving'
     this.#update = durability.indexer.intercept(() => done(undefined))
     invariant(this.#answer !== undefined, 'The gate of a visit held something else than its reply')
-    passivate(this.#cell, durable)
+    this.#passivate(durable)
     this.#phase = 'storing'
     this.#cell.extras.visit = undefined
     // Code that the handler has left behind may still send something.
@@ -192,6 +192,15 @@ export class Visit extends RemoteOrigin implements VisitHold {
     // A snapshot must not be stored before its record is durable.
     this.#isFinishedByMain = this.#appends.length === 1 && rootHost.endpoint.router.dispatch.fitsCall(outcome)
     return { record, visit: [this.#home.epoch, this.#isFinishedByMain ? outcome : null] }
+  }
+
+  #passivate(durable: DurableContext): void {
+    const cell = this.#cell
+    durable.snapshot(snapshotOnSleepMin)
+    invariant(canHaltSynchronously(cell), 'A visited entity had work left')
+    cell.extras.passivatedSelf = cell.self
+    this.#deps.rootHost.activations.noteVisit(cell.path)
+    halt(cell, STOPPED, () => finish(cell, SUPERSEDED, 'passivated'))
   }
 
   get #record(): Append {
@@ -209,11 +218,4 @@ export class Visit extends RemoteOrigin implements VisitHold {
 
 function hasNoInbox(cell: Cell): boolean {
   return cell.extras.inbox === undefined
-}
-
-function passivate(cell: Cell, durable: DurableContext): void {
-  durable.snapshot(snapshotOnSleepMin)
-  invariant(canHaltSynchronously(cell), 'A visited entity had work left')
-  cell.extras.passivatedSelf = cell.self
-  halt(cell, STOPPED, () => finish(cell, SUPERSEDED, 'passivated'))
 }
