@@ -24,7 +24,7 @@ export const workloads: Workloads = {
         return { peer, servers, system, operation: (connection) => deposits.add(connection, keyOf(turn++)) }
       })
     const spread = withKeys((turn) => `k${(turn * 7_919) % keyCount}`)
-    await warmUp(spread, 64, 3 * keyCount)
+    await warmUp(spread, 24, 3 * keyCount)
     await compareInRounds('spread', 64, spread, report)
     await compareInRounds('alone', 1, spread, report)
     await compareInRounds(
