@@ -215,11 +215,13 @@ export function capturePositions(cell: Cell): CarriedPositions {
  */
 export function leavePositions(cell: Cell): boolean {
   const carried = capturePositions(cell)
-  const hasMore = ([, { reads, unrecorded, unstored = [] }]: CarriedPositions[number]): boolean =>
-    reads.length + unrecorded.length + unstored.length > 0
   if (carried.some(hasMore)) return false
   if (carried.length > 0) generationOf(cell.host).left.set(cell.path, carried)
   return true
+}
+
+function hasMore([, { reads, unrecorded, unstored = [] }]: CarriedPositions[number]): boolean {
+  return reads.length + unrecorded.length + unstored.length > 0
 }
 
 /** Also call it if the record of the ask that they count as started has failed. */
