@@ -13,7 +13,7 @@ import type { QuarantinePolicy } from './hosting/thread-placement/quarantine-pol
 import type { MoveStep } from './hosting/root-moves/thread/mover.ts'
 import type { Place } from './hosting/thread-placement/place.ts'
 import type { StoreOptions } from './store-options.ts'
-import type { VisitPolicy } from './hosting/entities/visits/visit-policy.ts'
+import type { VisitPolicy } from './hosting/visits/visit-policy.ts'
 
 /** How to start a node. */
 export interface NodeOptions {

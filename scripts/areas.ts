@@ -10,7 +10,7 @@ const areas: readonly (readonly [title: string, paths: RegExp])[] = [
   ['PostgreSQL', /^node\/(stores\/postgres\/|store-options)/],
   [
     'Durability and backups',
-    /^runtime\/durable\/|^node\/(journal|cluster\/mirrors|stores\/backup|hosting\/entities)\//,
+    /^runtime\/durable\/|^node\/(journal|cluster\/mirrors|stores\/backup|hosting\/(entities|visits))\//,
   ],
   [
     'Threads and migration',

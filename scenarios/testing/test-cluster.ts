@@ -27,7 +27,7 @@ import type { PipeShape } from '../../transports/memory/memory-stream-pipe.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { VisitPolicy } from '../../node/hosting/entities/visits/visit-policy.ts'
+import type { VisitPolicy } from '../../node/hosting/visits/visit-policy.ts'
 
 /** Node startup timeout, in virtual time. */
 const startMsMax = 120_000

@@ -9,7 +9,7 @@ const visitTests = [
 export const promiseMutants: readonly Mutant[] = [
   {
     name: 'visits: the reply leaves before the record is durable',
-    file: 'node/hosting/entities/visits/visit-finisher.ts',
+    file: 'node/hosting/visits/visit-finisher.ts',
     find: 'entry.beginLeaving(nowMs)',
     plant:
       'entry.beginLeaving(nowMs); const early = visits[place]?.[1]; if (early) deps.endpoint.replyRouter.take(early[0], thread)?.settle(early[1])',
@@ -17,14 +17,14 @@ export const promiseMutants: readonly Mutant[] = [
   },
   {
     name: 'visits: the claim is not released',
-    file: 'node/hosting/entities/visits/visit-finisher.ts',
+    file: 'node/hosting/visits/visit-finisher.ts',
     find: 'journal.release(record)',
     plant: '',
     tests: visitTests,
   },
   {
     name: 'visits: what a handler has left behind sends before the record is durable',
-    file: 'node/hosting/entities/visits/visit.ts',
+    file: 'node/hosting/visits/visit.ts',
     find: 'this.#gate?.pause()',
     plant: '',
     tests: visitTests,

@@ -1,6 +1,6 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
 import { invariant } from '../../../runtime/base/invariant.ts'
-import { finishVisits } from '../entities/visits/visit-finisher.ts'
+import { finishVisits } from '../visits/visit-finisher.ts'
 import { prepareStart } from '../directory/entity-start.ts'
 import { threadTable } from './rpc-table.ts'
 import type { IdTranslator } from '../../../transports/link/id-translation.ts'

@@ -7,7 +7,7 @@ import type { Claim, JournalHead, WakeTime } from '../../../runtime/contracts/jo
 import type { Captured } from '../../../runtime/migration/captured.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { CarriedAsk } from '../../../transports/routing/visitor.ts'
-import type { EndedVisits } from '../entities/visits/visit-protocol.ts'
+import type { EndedVisits } from '../visits/visit-protocol.ts'
 import type { CommandRequest } from './command-protocol.ts'
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { ActivationStats } from '../entities/entity-view.ts'

@@ -9,7 +9,7 @@ import type { OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { PlaceRequest } from '../thread-placement/place.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Threads } from '../../../runtime/contracts/threads.ts'
-import type { VisitPolicy } from '../entities/visits/visit-policy.ts'
+import type { VisitPolicy } from '../visits/visit-policy.ts'
 
 export interface ThreadCoordinatorDeps {
   readonly name: string

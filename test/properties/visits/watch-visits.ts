@@ -1,7 +1,7 @@
 // Lets a test see that visits have happened, and that they have left no claim.
 import { onTestFinished, vi } from 'vitest'
-import { Visit } from '../../../node/hosting/entities/visits/visit.ts'
-import { alwaysVisit, neverVisit } from '../../../node/hosting/entities/visits/visit-policy.ts'
+import { Visit } from '../../../node/hosting/visits/visit.ts'
+import { alwaysVisit, neverVisit } from '../../../node/hosting/visits/visit-policy.ts'
 
 export const policies = { on: alwaysVisit, off: neverVisit }
 

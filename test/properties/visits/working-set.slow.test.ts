@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
 import { newcomersMax } from '../../../node/hosting/entities/newcomers.ts'
-import { visitPolicy } from '../../../node/hosting/entities/visits/visit-policy.ts'
+import { visitPolicy } from '../../../node/hosting/visits/visit-policy.ts'
 import { till } from './tills.ts'
 
 const load = [new URL('tills.ts', import.meta.url).href]

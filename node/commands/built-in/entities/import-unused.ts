@@ -2,7 +2,7 @@
 //
 // The claim is enough: a message that arrives meanwhile activates the entity, whose recovery waits for this record.
 import { importCause } from '../../../../runtime/durable/state/import-state.ts'
-import { hasStartOrStopCode } from '../../../hosting/entities/visits/visit-policy.ts'
+import { hasStartOrStopCode } from '../../../hosting/visits/visit-policy.ts'
 import type { Host } from '../../../../runtime/cell/cell.ts'
 import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
 import type { ImportLine } from './import-lines.ts'

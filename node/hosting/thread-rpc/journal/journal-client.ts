@@ -18,7 +18,7 @@ import type {
   WakeTime,
   WritePermit,
 } from '../../../../runtime/contracts/journal.ts'
-import type { VisitRecord } from '../../entities/visits/visit-protocol.ts'
+import type { VisitRecord } from '../../visits/visit-protocol.ts'
 import type { JournalRecovery, ThreadCalls, ThreadNotifications } from '../thread-protocol.ts'
 
 /** Maximum append bytes in flight per thread. A single batch may exceed it. */

@@ -1,15 +1,15 @@
 // The main thread's end of visits that have changed their entities. Once a record is durable, it updates the index, releases
 // the claim and the home, and answers the ask. Until then the home is `leaving`, so every lookup of the entity waits.
-import { Fault } from '../../../../runtime/faults/fault.ts'
-import { SUPERSEDED } from '../../../../runtime/protocol/exit.ts'
-import { shutdownMsDefault } from '../../../../supervisors/supervision-spec.ts'
-import { appendsOf } from '../../thread-rpc/journal/record-batch.ts'
-import type { Append } from '../../../../runtime/contracts/journal.ts'
-import type { HomeEntry } from '../../directory/home-table.ts'
-import type { NodeDirectory } from '../../directory/node-directory.ts'
-import type { JournalServer } from '../../thread-rpc/journal/journal-server.ts'
-import type { ThreadCalls } from '../../thread-rpc/thread-protocol.ts'
-import type { Endpoint } from '../../threads/endpoint.ts'
+import { Fault } from '../../../runtime/faults/fault.ts'
+import { SUPERSEDED } from '../../../runtime/protocol/exit.ts'
+import { shutdownMsDefault } from '../../../supervisors/supervision-spec.ts'
+import { appendsOf } from '../thread-rpc/journal/record-batch.ts'
+import type { Append } from '../../../runtime/contracts/journal.ts'
+import type { HomeEntry } from '../directory/home-table.ts'
+import type { NodeDirectory } from '../directory/node-directory.ts'
+import type { JournalServer } from '../thread-rpc/journal/journal-server.ts'
+import type { ThreadCalls } from '../thread-rpc/thread-protocol.ts'
+import type { Endpoint } from '../threads/endpoint.ts'
 import type { EndedVisits, VisitOutcome } from './visit-protocol.ts'
 
 export interface VisitFinisherDeps {

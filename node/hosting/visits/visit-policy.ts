@@ -1,12 +1,12 @@
 // Decides which asks are visits. docs/internals/write-path.md explains what a visit is.
-import { BloomFilter } from '../../../../runtime/base/bloom-filter.ts'
-import { textHash } from '../../../../runtime/cluster/placement/text-hash.ts'
-import { accessCheckIn, callName, messageName } from '../../../../runtime/protocol/call-message.ts'
-import { importName, onceName } from '../../../../runtime/protocol/system-messages.ts'
-import { idleMsDefault } from '../entity-options.ts'
-import type { ActorDefinition } from '../../../../runtime/definitions/definition.ts'
-import type { Message } from '../../../../runtime/protocol/call-message.ts'
-import type { EntityType } from '../entity-types.ts'
+import { BloomFilter } from '../../../runtime/base/bloom-filter.ts'
+import { textHash } from '../../../runtime/cluster/placement/text-hash.ts'
+import { accessCheckIn, callName, messageName } from '../../../runtime/protocol/call-message.ts'
+import { importName, onceName } from '../../../runtime/protocol/system-messages.ts'
+import { idleMsDefault } from '../entities/entity-options.ts'
+import type { ActorDefinition } from '../../../runtime/definitions/definition.ts'
+import type { Message } from '../../../runtime/protocol/call-message.ts'
+import type { EntityType } from '../entities/entity-types.ts'
 
 /** No result depends on it. */
 export interface VisitPolicy {

@@ -1,6 +1,6 @@
 // Entities that would have stayed active for the default idle time end up active, however many there are.
 import { expect, test } from 'vitest'
-import { VisitCounter, visitPolicy } from '../../../../../node/hosting/entities/visits/visit-policy.ts'
+import { VisitCounter, visitPolicy } from '../../../../node/hosting/visits/visit-policy.ts'
 
 const policy = { ...visitPolicy, activationsFirst: 0 }
 

@@ -5,37 +5,41 @@
 // - It has changed nothing. The entity passivates, and the reply follows.
 // - It has left only a record and a reply. The cell is told that the record is durable, which yields the reply and the index
 //   row, and then ends. Nothing of that leaves the node's threads until the record really is durable.
-import { invariant } from '../../../../runtime/base/invariant.ts'
-import { committing } from '../../../../runtime/cell/cell-flags.ts'
-import { snapshotOnSleepMin } from '../../../../runtime/durable/durable-context.ts'
-import { forgetLeftPositions, leavePositions } from '../../../../runtime/durable/keys/ask-order.ts'
-import { hasFailedAppend, noteAppend } from '../../../../runtime/durable/writes/full-disk.ts'
-import { canHaltSynchronously } from '../../../../runtime/lifecycle/halt.ts'
-import { finish, halt } from '../../../../runtime/lifecycle/termination.ts'
-import { STOPPED, SUPERSEDED } from '../../../../runtime/protocol/exit.ts'
-import { RemoteOrigin } from '../../../../transports/rpc/remote-origin.ts'
-import { idleMsDefault } from '../entity-options.ts'
-import { passivationBlocker, passivationInputOf } from '../passivation-policy.ts'
+import { invariant } from '../../../runtime/base/invariant.ts'
+import { committing } from '../../../runtime/cell/cell-flags.ts'
+import { snapshotOnSleepMin } from '../../../runtime/durable/durable-context.ts'
+import { forgetLeftPositions, leavePositions } from '../../../runtime/durable/keys/ask-order.ts'
+import { hasFailedAppend, noteAppend } from '../../../runtime/durable/writes/full-disk.ts'
+import { canHaltSynchronously } from '../../../runtime/lifecycle/halt.ts'
+import { finish, halt } from '../../../runtime/lifecycle/termination.ts'
+import { STOPPED, SUPERSEDED } from '../../../runtime/protocol/exit.ts'
+import { RemoteOrigin } from '../../../transports/rpc/remote-origin.ts'
+import { idleMsDefault } from '../entities/entity-options.ts'
+import { passivationBlocker, passivationInputOf } from '../entities/passivation-policy.ts'
 import { visitBytesMax } from './visit-protocol.ts'
-import type { Cell } from '../../../../runtime/cell/cell.ts'
-import type { Operation } from '../../../../runtime/cell/diagnostics/operations.ts'
-import type { Append } from '../../../../runtime/contracts/journal.ts'
-import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
-import type { Durability, DurableContext, VisitHold } from '../../../../runtime/durable/durable-context.ts'
-import type { Fault } from '../../../../runtime/faults/fault.ts'
-import type { OutputGate } from '../../../../runtime/messaging/output-gate.ts'
-import type { Home } from '../../../../transports/link/record.ts'
-import type { RemoteAsk } from '../../../../transports/rpc/remote-origin.ts'
-import type { IndexUpdates } from '../../../features/handler-api/index-updates.ts'
-import type { DirectoryClient } from '../../directory/directory-client.ts'
-import type { RootHost } from '../../root-host.ts'
-import type { Done } from '../../thread-rpc/journal/pending-appends.ts'
+import type { Cell } from '../../../runtime/cell/cell.ts'
+import type { Operation } from '../../../runtime/cell/diagnostics/operations.ts'
+import type { Append } from '../../../runtime/contracts/journal.ts'
+import type { Indexer, IndexUpdate } from '../../../runtime/contracts/query.ts'
+import type { Durability, DurableContext, VisitHold } from '../../../runtime/durable/durable-context.ts'
+import type { Fault } from '../../../runtime/faults/fault.ts'
+import type { OutputGate } from '../../../runtime/messaging/output-gate.ts'
+import type { Home } from '../../../transports/link/record.ts'
+import type { RemoteAsk } from '../../../transports/rpc/remote-origin.ts'
+import type { DirectoryClient } from '../directory/directory-client.ts'
+import type { RootHost } from '../root-host.ts'
+import type { Done } from '../thread-rpc/journal/pending-appends.ts'
 import type { VisitRecord } from './visit-protocol.ts'
+
+export interface VisitIndexer extends Indexer {
+  /** Returns the update that `apply` makes, instead of sending it. */
+  intercept(apply: () => void): IndexUpdate | undefined
+}
 
 export interface VisitDeps {
   readonly rootHost: RootHost
   readonly directory: DirectoryClient
-  readonly durability: Durability & { readonly indexer: IndexUpdates }
+  readonly durability: Durability & { readonly indexer: VisitIndexer }
   /** Calls `decide` after the code that runs now. */
   decideSoon(visit: Visit): void
 }

@@ -1,14 +1,14 @@
 // The main thread's start of a visit: it gives an inactive entity a home, claims its records, and sends both to the worker
 // together with the ask. The worker creates the cell and delivers the ask in one step, and returns any message that
 // arrives earlier. So every other message is handled after the ask.
-import { prepareStart } from '../../directory/entity-start.ts'
+import { prepareStart } from '../directory/entity-start.ts'
 import { suitsVisit, VisitCounter } from './visit-policy.ts'
-import type { Envelope } from '../../../../runtime/protocol/envelope.ts'
-import type { TakeAsk, Visitor } from '../../../../transports/routing/visitor.ts'
-import type { EntityStartDeps } from '../../directory/entity-start.ts'
-import type { ThreadNotifications } from '../../thread-rpc/thread-protocol.ts'
-import type { Endpoint } from '../../threads/endpoint.ts'
-import type { EntityTypeRegistry } from '../entity-types.ts'
+import type { Envelope } from '../../../runtime/protocol/envelope.ts'
+import type { TakeAsk, Visitor } from '../../../transports/routing/visitor.ts'
+import type { EntityStartDeps } from '../directory/entity-start.ts'
+import type { ThreadNotifications } from '../thread-rpc/thread-protocol.ts'
+import type { Endpoint } from '../threads/endpoint.ts'
+import type { EntityTypeRegistry } from '../entities/entity-types.ts'
 import type { VisitPolicy } from './visit-policy.ts'
 
 export interface VisitSenderDeps extends EntityStartDeps {

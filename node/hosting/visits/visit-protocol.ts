@@ -1,7 +1,7 @@
 // What a worker hands back to the main thread when visits have changed their entities.
-import type { Append } from '../../../../runtime/contracts/journal.ts'
-import type { IndexUpdate } from '../../../../runtime/contracts/query.ts'
-import type { RecordBatch } from '../../thread-rpc/journal/record-batch.ts'
+import type { Append } from '../../../runtime/contracts/journal.ts'
+import type { IndexUpdate } from '../../../runtime/contracts/query.ts'
+import type { RecordBatch } from '../thread-rpc/journal/record-batch.ts'
 
 /** An entity with larger records stays, because loading it again would cost more than keeping it. */
 export const visitBytesMax = 16_384
