@@ -26,7 +26,7 @@ export const appMutants = [
     file: 'examples/tickets/payment.ts',
     find: '{ compensate: cancelPayment }',
     plant: '{}',
-    seenAs: /The money does not add up/,
+    seenAs: /possible cause: examples\/tickets\/app\.ts:\d+: checkout\S+ is paused: The step "payment"/,
   },
   {
     name: 'a failed message keeps its change',

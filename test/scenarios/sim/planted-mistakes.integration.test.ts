@@ -42,6 +42,7 @@ test.for([
   ['sign', /did not undo its step: pay\(17\) .* refund\(17\)/],
   ['receiver', /did not undo its step: .* in wallet\/ada, .* in wallet\/desk/],
   ['signal', /waited in vain for the signal "paid", and has never taken the signal "ready"/],
+  ['paused', /race\/ada is paused: The step .* has taken effect and cannot be undone/],
   ['key', /the ask deposit\(20\) .* counted as a retry, .* its key 'ada-20'/],
   ['service-key', /the outside call POST .* counted as a retry, .* its key 'ada'/],
 ])('the possible cause of the mistake "%s"', async ([bug, expected]) => {

@@ -114,6 +114,7 @@ export function rental(bug = '', version = 1) {
       }
       const compensate = (_, { ask }) => ask(wallet, bug === 'receiver' ? 'desk' : rider, 'refund', 17) // receiver
       if (bug !== 'step') await flow.ask(wallet, rider, 'pay', 17, { compensate })
+      if (bug === 'paused') await flow.ask(wallet, 'desk', 'deposit', 1) // paused
       await flow.waitFor(bug === 'signal' ? 'paid' : 'ready') // signal
       await flow.step('enter', enter, { retry: { attemptsMax: 1 } })
     },

@@ -181,6 +181,8 @@ export interface Run extends Moment, Failed {
   readonly signals: readonly string[]
   /** Where its function has thrown. */
   readonly thrownAt: string | undefined
+  /** Why it waits for an operator. */
+  readonly divergence: History['divergence']
   readonly steps: readonly Step[]
 }
 

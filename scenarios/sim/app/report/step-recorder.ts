@@ -91,6 +91,7 @@ export class StepRecorder implements Disposable {
       input: history.generation === undefined ? messageOf(path, 'start', history.input) : undefined,
       signals: history.signals.map(({ name }) => name),
       thrownAt: this.#throws.get(path)?.line(),
+      divergence: history.divergence,
       steps: Array.from(history.steps.values(), (step) => {
         const { key, name, kind, status } = step
         const { canUndo = false, needsCompensation = true, child } = this.#calls.get(`${path} ${key}`) ?? {}

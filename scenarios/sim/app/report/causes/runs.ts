@@ -1,4 +1,4 @@
-// Finds calls of `flow` that Troupe has refused, runs whose key was used twice, and signals that a run did not take.
+// Finds calls of `flow` that Troupe has refused, keys that were used twice, signals that were not taken, and runs that wait.
 import { inspect } from 'node:util'
 import { faultRowOf } from '../../../../../runtime/faults/fault-table.ts'
 import { messageText, placeText, tookEffect } from '../recording.ts'
@@ -10,6 +10,7 @@ export const runFinders: readonly Finder[] = [
   sharedChildren,
   ignoredStarts,
   unusedSignals,
+  pausedRuns,
   unfinishedRuns,
 ]
 
@@ -128,6 +129,21 @@ function* unusedSignals(recording: Recording): Generator<Suspicion> {
       place: wait.place,
       text: `${run.path} has waited in vain for the signal "${wait.name}", and has never taken the signal "${unused}"${placeText(signal?.sent?.place)}`,
       advice: 'Check the names of the signals, and the order of the waits.',
+      actors: actorsOf(run, recording),
+      evidence: [run],
+      weight: 2.5,
+    }
+  }
+}
+
+function* pausedRuns(recording: Recording): Generator<Suspicion> {
+  for (const run of recording.runs) {
+    const { divergence } = run
+    if (divergence?.code !== 'step-uncertain') continue
+    yield {
+      place: run.steps.find(({ key }) => key === divergence.details?.['step'])?.place,
+      text: `${run.path} is paused: ${divergence.message}`,
+      advice: 'Give each step with an effect a compensate, also in a child, or needsCompensation: false.',
       actors: actorsOf(run, recording),
       evidence: [run],
       weight: 2.5,
