@@ -123,6 +123,8 @@ export interface NodeContracts {
   readonly indexDatabase?: IndexDatabase
   /** The memory for the cached index rows of one type. Default 16 MiB. */
   readonly cachedRowBytesMax?: number | undefined
+  /** The journal is reached through the trusted nodes, and so only after this node has joined them. */
+  readonly isJournalRemote?: boolean
   /** See `AppSettings.clusterKey`. */
   readonly clusterKey?: string
   /** See `Node.storeEnvironment`. */

@@ -166,7 +166,7 @@ export class Node implements AsyncDisposable {
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
-    this.apps = new Apps(this, options, contracts.clusterKey)
+    this.apps = new Apps(this, options, contracts)
     this.nodeLog = new NodeLog(this.runtime, this.name, options.log ?? false)
     this.entityManager = new EntityManager(this.runtime, options.residentMax, (definition) =>
       this.queries.add(definition),

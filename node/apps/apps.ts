@@ -42,7 +42,7 @@ import type { AppMove, NameResolver } from '../platform/modules/loadable-app.ts'
 import type { ExposureProblem } from './exposure-check.ts'
 import type { Log } from '../../runtime/definitions/actor.ts'
 import type { AppNode } from './app-node.ts'
-import type { NodeOptions } from '../node-options.ts'
+import type { NodeContracts, NodeOptions } from '../node-options.ts'
 import type { AccessRequest, AuditEvent, Caller, Roles } from '../commands/framework/access.ts'
 import type { BoundCommand, CallOptions } from '../commands/runner.ts'
 import type { AppContext } from './app-context.ts'
@@ -77,6 +77,7 @@ export class Apps {
   tenants: Tenants | undefined = undefined
   readonly #node: AppNode
   readonly #options: NodeOptions
+  readonly #isJournalRemote: boolean
   readonly #config: Map<string, unknown>
   readonly #sharedSettings: { readonly clusterKey?: string }
   readonly #settings: SettingsTable
@@ -86,10 +87,11 @@ export class Apps {
   #isStopped = false
   #temporaryDir: string | undefined
 
-  constructor(node: AppNode, options: NodeOptions, clusterKey?: string) {
+  constructor(node: AppNode, options: NodeOptions, { clusterKey, isJournalRemote = false }: NodeContracts) {
     const { host } = node.runtime
     this.#node = node
     this.#options = options
+    this.#isJournalRemote = isJournalRemote
     this.#sharedSettings = clusterKey === undefined ? {} : { clusterKey }
     this.#config = new Map(Object.entries(options.config ?? {}))
     this.#settings = settingsTable(host)
@@ -347,6 +349,7 @@ export class Apps {
 
   async #isFreeOfNames(): Promise<boolean> {
     const { definitions, runtime } = this.#node
+    if (this.#isJournalRemote) return false
     if (loadedApps(definitions).some(({ spec }) => spec.sharesByName === true)) return false
     return (await runtime.host.durability?.journal.heads(undefined, 1))?.length === 0
   }

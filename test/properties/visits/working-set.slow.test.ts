@@ -38,7 +38,9 @@ test('three asks in a row are one use', async () => {
 test.each(['mirrors', 'database'])('in a cluster on %s, an entity stays at its second ask', async (kind) => {
   const [server, few] = [new DatabaseServer(), keys.slice(0, 60)]
   await using cluster = new TestCluster(
-    kind === 'database' ? { store: (process) => new DatabaseConnection(server, process) } : { journal: 'disk' },
+    kind === 'database'
+      ? { store: (process) => new DatabaseConnection(server, process) }
+      : { journal: 'disk' },
   )
   const names = ['a', 'b', 'c']
   await cluster.startAll(names, { load, threads: 1, visitPolicy: policy })
@@ -50,7 +52,9 @@ test.each(['mirrors', 'database'])('in a cluster on %s, an entity stays at its s
   const [visits, rounds] = [countVisits(), [] as number[][]]
   for (const [round, entry] of nodes.entries()) {
     await cluster.advance(2_000)
-    const replies = await cluster.through(Promise.all(few.map((key) => entry.entity(till, key).ask('add', 1))))
+    const replies = await cluster.through(
+      Promise.all(few.map((key) => entry.entity(till, key).ask('add', 1))),
+    )
     expect(replies).toEqual(few.map(() => round + 1))
     await cluster.advance(100)
     rounds.push([visits(), few.filter(isActive).length])

@@ -10,9 +10,15 @@ import type { FeedPage, Journal, JournalHead, WakeTime } from '../../../../runti
 import type { NodeContracts } from '../../../node-options.ts'
 import type { JournalRoute } from './remote-journal-backend.ts'
 
-export function remoteJournalContracts(clock: Clock): Pick<NodeContracts, 'journal' | 'onStopping'> {
+export function remoteJournalContracts(
+  clock: Clock,
+): Pick<NodeContracts, 'journal' | 'isJournalRemote' | 'onStopping'> {
   const journal = new RemoteJournal(clock)
-  return { journal, onStopping: () => journal.retryUntil(clock.now() + storeStopMsMax) }
+  return {
+    journal,
+    isJournalRemote: true,
+    onStopping: () => journal.retryUntil(clock.now() + storeStopMsMax),
+  }
 }
 
 export class RemoteJournal extends StoreJournal implements Journal {

@@ -126,7 +126,8 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
 
     const leaf = () => readFileSync(join(folder, 'trust', 'leaf.sealed'), 'hex')
     const before = leaf()
-    await startTrusted(url, 'next', port)
+    const next = await startTrusted(url, 'next', port)
+    await next.cluster!.settings.delete(closedSetting.key)
     const cluster = { folder, passphrase }
     await using laptop = await startNode({ name: 'laptop', cluster, apps: [app], log: false })
     await eventually(() => leaf() !== before)
